@@ -5,11 +5,12 @@ earlier task would then blame code that was right, so they aren't offered.
 """
 
 import logging
+import re
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
 from exercises.checking.attempts import Attempt, PassingVersion
-from exercises.grader.judging.answer_session import AnswerSession
+from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.answers import has_code
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.check_loop import rerun_check
@@ -31,7 +32,7 @@ from exercises.grader.reports.wording import choose_general_advice, describe_che
 from exercises.replay.comparing import Replay, can_replay, is_part_one, record_replay
 from exercises.replay.findings import find_mistake
 from exercises.replay.hints import Finding
-from exercises.syntax import split_lines
+from exercises.syntax import dump_definitions, split_lines
 
 LOG = logging.getLogger(__name__)
 
@@ -179,11 +180,23 @@ def _replay(attempt: Attempt, session: AnswerSession, check: CheckResult) -> tup
         try:
             replay = record_replay(session.exercise, session.answer, check, session.host)
             advice = choose_general_advice(check, session.exercise)
-            attempt.replays[check.name] = (replay, find_mistake(replay, advice)) if replay else None
+            finding = _mention_helper_module(find_mistake(replay, advice), session.answer) if replay else None
+            attempt.replays[check.name] = (replay, finding) if replay and finding else None
         except Exception:  # the learner's values can be anything, and the verdict must still reach them
             LOG.debug("the check %s couldn't be replayed", check.name, exc_info=True)
             attempt.replays[check.name] = None
     return attempt.replays[check.name]
+
+
+def _mention_helper_module(finding: Finding, answer: Answer) -> Finding:
+    """Return the finding with a note if its lines call another of the learner's files, which no replay sees."""
+    texts = split_lines(answer.source)
+    code = "\n".join(texts[number - 1] for number in finding.lines or finding.moment.sight.ran)
+    for path, source in answer.helpers.items():
+        for name in dump_definitions(source):
+            if re.search(rf"\b{re.escape(name)}\(", code):
+                return replace(finding, hint=f"{finding.hint} The mistake can also be in `{name}`, in {path}.")
+    return finding
 
 
 def _combine(result: Result, replay: Replay, finding: Finding, exercise: Exercise) -> Explanation:

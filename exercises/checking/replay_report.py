@@ -15,7 +15,7 @@ from itertools import groupby
 
 from exercises.checking.explaining import Explanation
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import CheckResult, How, Verdict
+from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, Tone, wrap_lines
 from exercises.grader.reports.problem import build_problem_lines
@@ -27,7 +27,7 @@ from exercises.replay.listing import CallRow, list_call_rows, write_settings
 from jobqueue.wording import plural, truncate
 
 MAX_ALIGNED_CHARS = 36  # of a call; a longer one pushes only its own result to the right
-MAX_PRINTED_LINES = 3
+MAX_PRINTED_LINES = 2
 
 
 def build_replay_lines(explanation: Explanation, exercise: Exercise, room: int | None) -> list[Line]:
@@ -64,8 +64,8 @@ def summarize_replay(explanation: Explanation, check: CheckResult) -> list[str]:
     """Return what `jobkit hint` repeats of an explanation with a replay, and what it adds about the check."""
     path = explanation.result.path
     places = [f"your line {path}:{line.number}: {line.text}" for line in explanation.lines[:MAX_REPAIRED_LINES]]
-    summary = [explanation.sentence, *places, f"In the check: {check.promise}"]
-    if check.how != How.CRASHED:
+    summary = [explanation.sentence, *places, f"This showed up in the check of this rule: {check.promise}"]
+    if not check.cause:
         summary.append(f"What the check is about: {check.about}")
     return summary
 

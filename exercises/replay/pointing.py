@@ -130,22 +130,24 @@ class Run:
         return None
 
     def find_untested_argument(self, name: str, error: str) -> tuple[Step, str] | None:
-        """Return the start of a helper that can raise an error, but doesn't test the argument `name`.
+        """Return the start of a helper that can raise an error, but tests a fixed text instead of an argument.
 
-        Also return the parameter that has received the argument.
+        Also return the parameter that has received the call's argument `name`.
         """
         value = self.entry.assigned.get(name, ...)
         for start in self.steps:
             if start is not self.steps[start.start] or start.caller < 0 or start is self.entry:
                 continue
             raises = (node for node in ast.walk(self.get_statement(start)) if isinstance(node, ast.Raise))
-            is_passed = name in self._list_variables(self.steps[start.caller])
-            if not is_passed or not any(error in ast.unparse(node) for node in raises):
+            if not any(error in ast.unparse(node) for node in raises):
                 continue
+            nodes = self.list_nodes(self.steps[start.caller])
+            texts = [node.value for node in nodes if isinstance(node, ast.Constant)]
             tests = [step for step in self.steps if step.start == start.start and self._is_test(step)]
-            for parameter, given in start.assigned.items():
-                if given == value and not any(parameter in self._list_variables(test) for test in tests):
-                    return start, parameter
+            tested = {variable for test in tests for variable in self._list_variables(test)}
+            untested = [key for key, given in start.assigned.items() if given == value and key not in tested]
+            if untested and any(start.assigned.get(variable, ...) in texts for variable in tested):
+                return start, untested[0]
         return None
 
     def find_disturbed_loop(self) -> tuple[Step, str] | None:

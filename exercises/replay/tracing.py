@@ -70,7 +70,8 @@ class CallTracer:
             return
         name = frame.f_code.co_name
         line = self._first_lines.get(frame.f_lineno, frame.f_lineno)
-        if name.startswith("<"):  # a comprehension or a lambda belongs to the statement around it
+        # A comprehension, a lambda or a hook for assignments belongs to the statement that has called it.
+        if name.startswith("<") or name == "__setattr__":
             pass
         elif event == "call":
             self._record_changes()

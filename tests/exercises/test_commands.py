@@ -174,7 +174,7 @@ def test_without_a_known_misconception_the_hint_says_what_the_story_is_about() -
     ANSWER.write_text(SOLUTION.replace("job.attempts += 1", "job.attempts += 2"), encoding="utf-8")
     assert "common cause" not in jobkit("check").output
     said = jobkit("hint").output
-    assert "In the check: poll() must return a Lease with a token" in said
+    assert "this rule: poll() must return a Lease with a token" in said
     assert "`attempts` is `2`, but it should be `1`" in said
     assert "Two jobs are submitted. Worker A must get J1" in said
     assert "What the check is about" in said

@@ -111,7 +111,7 @@ def test_a_cut_script_is_described_by_its_rule_and_not_by_jobs_that_it_has_lost(
 )
 def test_a_call_is_not_said_to_end_at_a_line_that_did_not_run(block):
     code = f"with __import__('contextlib').suppress(KeyError):|{block}".replace("|", "\n            ")
-    report = report_on(("return job_id", code))
+    report = report_on(("return job_id", code), every=True)
     assert "returned at answer.py" in report
     assert "unreached" not in report
 

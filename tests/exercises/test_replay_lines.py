@@ -218,6 +218,13 @@ MARKED_MISTAKES = {
         return dead""",
     ),
     "a helper tests the other argument": changed(7, CHECKS_WORKER, 'reject(worker_id, "id")  # wrong') + REJECT,
+    "a hook for assignments": changed(
+        1,
+        "    lease_until: int = 0\n",
+        "    lease_until: int = 0\n    def __setattr__(self, key, value):\n        vars(self)[key] = value\n",
+        "job.attempts += 1",
+        "job.attempts += 2  # wrong",
+    ),
     "a helper that gets no such argument": changed(7, CHECKS_WORKER, 'reject("id", "A")') + REJECT,
 }
 

@@ -108,3 +108,25 @@ def test_the_manuals_report_is_a_real_one(tmp_path, monkeypatch):
     jobkit()  # the first check also announces the task
     manual = (Path(__file__).parents[2] / "docs/reference/course.md").read_text(encoding="utf-8")
     assert indent(jobkit(), "    ") in manual
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "says"),
+    [
+        ("job.attempts += 1", "raise RuntimeError('my words')", "it raised RuntimeError: my words."),
+        ("now >= job.lease_until", "is_due(job, now)", "The mistake can also be in is_due, in rules.py."),
+        ("    def poll(", "    @forgetful\n    def poll(", "Look at wrapper in answers"),
+    ],
+    ids=["an error's message", "a helper module", "a decorator"],
+)
+def test_a_report_leads_to_code_beside_the_method(right, wrong, says, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    file = AnswerFile.of(EXERCISE, tmp_path)
+    file.start(EXERCISE)
+    file.path.with_name("rules.py").write_text("def is_due(job, now):\n    return now > job.lease_until\n")
+    decorator = "def forgetful(f):\n    def wrapper(*args):\n        f(*args)\n    return wrapper\n"
+    source = after_task(2).replace("class JobQueue", f"from rules import is_due\n{decorator}class JobQueue")
+    file.path.write_text(source.replace(right, wrong), encoding="utf-8")
+    report = in_one_line(jobkit())
+    assert says in report
+    assert ("rules.py" in report) == ("is_due" in wrong)

@@ -264,6 +264,13 @@ class PayOnceItem(pytest.Item):
         if not pay.passed:
             raise _CheckFailedError("\n".join(line.text for line in pay.lines))
 
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        """Represent a failure by the report alone, whose first line goes into pytest's short summary."""
+        failure = super().repr_failure(excinfo, style)
+        if (crash := getattr(failure, "reprcrash", None)) and excinfo.errisinstance(_CheckFailedError):
+            crash.message = str(excinfo.value)
+        return failure
+
     def reportinfo(self) -> tuple[Path, int, str]:
         """Return where an editor shows this test, and its title in a failure."""
         return self.path, 0, f"{self.parent.exercise.short}: pay once"

@@ -59,6 +59,8 @@ def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *,
         below += _wrap_indented(format_hint(1, wording.hints) if wording.hints else wording.debugging)
         return _fit(check, result, room, above, below)
 
+    if wording.states_values and check.is_line_only_a_return:  # the mistake can be in any other line
+        check = replace(check, line=None)
     if wording.states_values and wording.headline == describe_check_failure(check):  # once is enough
         above += wrap_lines(check.note, "quiet")
         check = replace(check, expected="")

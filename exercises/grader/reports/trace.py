@@ -6,7 +6,6 @@
 
     expected   StaleTokenError
     got        no error; the call succeeded
-    returned   at answers/newest_wins.py:41, in complete
 
 In a `CheckResult`, `trace` has the rows, and `here` is the index of the failing one, or None for the last. Only
 a race test has a `schedule`, which is the id of its thread switches. A `Line`'s second argument is its tone.
