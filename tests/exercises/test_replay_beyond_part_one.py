@@ -468,7 +468,13 @@ def test_a_teachers_copy_gets_the_same_finding(tmp_path):
         ),
         ("11_000: poll B -> J1", '`poll` returned `None`, but the check expected `"J1"`.'),
         ("complete A -> refused RUNNING", "`complete` should raise `StaleTokenError`, but it returned `None`."),
-        ("complete A; complete A", "This call to `complete` is valid, but it raised `StaleTokenError`."),
+        (
+            "complete A; complete A",
+            (
+                "This call to `complete` is valid, but it raised `StaleTokenError: J1:1 is not the token of a "
+                "current lease on J1`."
+            ),
+        ),
     ],
 )
 def test_a_teachers_own_rule_gets_no_explanation_from_the_kits_rules(steps, sentence, tmp_path):
