@@ -64,6 +64,8 @@ def summarize_replay(explanation: Explanation, check: CheckResult) -> list[str]:
     """Return what `jobkit hint` repeats of an explanation with a replay, and what it adds about the check."""
     path = explanation.result.path
     places = [f"your line {path}:{line.number}: {line.text}" for line in explanation.lines[:MAX_REPAIRED_LINES]]
+    if not places and explanation.finding:
+        places = [f"Look at `{explanation.finding.suspect}`. {explanation.finding.hint}"]
     summary = [explanation.sentence, *places, f"This showed up in the check of this rule: {check.promise}"]
     if not check.cause:
         summary.append(f"What the check is about: {check.about}")

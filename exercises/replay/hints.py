@@ -69,6 +69,9 @@ def point_to_value(replay: Replay, finding: Finding, wrong: Difference) -> Findi
         lines = f"Lines {writers[0].line} and {writers[-1].line}"
         return replace(finding, hint=f"{lines} both change `attempts` during this call. Which one should?")
 
+    if not writers and (elsewhere := _find_lease_in_other_job(finding, wrong)):
+        return elsewhere
+
     place = find_field_origin(sight.run, wrong.job_id, value)
     if place.function or value.name not in sight.get_earlier(wrong.job_id):
         return point_to_origin(
@@ -83,6 +86,20 @@ def point_to_value(replay: Replay, finding: Finding, wrong: Difference) -> Findi
     if name in {"attempts", "lease_until", "token"}:
         writers.reverse()
     return replace(finding, hint=hint, method=writers[0].function if writers else "")
+
+
+def _find_lease_in_other_job(finding: Finding, wrong: Difference) -> Finding | None:
+    """Return a better finding if a poll has stored its lease's value in a job that it hasn't leased."""
+    call = finding.moment.call
+    if not call.lease or call.job_id != wrong.job_id or wrong.name not in {"attempts", "lease_until", "token"}:
+        return None
+    sight = finding.moment.sight
+    for job_id in sight.stored:
+        for step, value in sight.run.list_changes(job_id, wrong.name):
+            if is_same(value, wrong.required):
+                hint = f"Line {step.line} changes {job_id}'s `{wrong.name}`. Which job should it change?"
+                return replace(finding, hint=hint).point_to(Place.of(step))
+    return None
 
 
 def point_to_origin(finding: Finding, place: Place, name: str) -> Finding:

@@ -39,9 +39,7 @@ def describe_missing_rejection(replay: Replay) -> Finding:
         )
     if untested := run.find_untested_argument(name, expected):
         start, parameter = untested
-        hint = (
-            f"`{start.function}` gets `{name}` as `{parameter}`, but tests something else. Is that call right?"
-        )
+        hint = f"`{start.function}` gets `{name}` as its `{parameter}`. Are the arguments in the right order?"
         return Finding(moment, sentence, hint, call.job_id).point_to(Place.of(run.steps[start.caller]))
     hint = f"Which condition in your code should make this call raise `{expected}`?"
     others = run.list_readiness_tests(call.job_id, "status", "token")  # the missing test belongs beside these

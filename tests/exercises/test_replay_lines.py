@@ -225,6 +225,13 @@ MARKED_MISTAKES = {
         "job.attempts += 1",
         "job.attempts += 2  # wrong",
     ),
+    "a lease stored in another job": changed(
+        2,
+        "job.lease_until = now + lease_millis",
+        "ready[-1].lease_until = now + lease_millis  # wrong",
+        "job.attempts, job.lease_until)",
+        "job.attempts, now + lease_millis)",
+    ),
     "a helper that gets no such argument": changed(7, CHECKS_WORKER, 'reject("id", "A")') + REJECT,
 }
 
