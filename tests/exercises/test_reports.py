@@ -58,6 +58,7 @@ def test_a_report_fits_a_screen_and_shows_the_broken_step(steps: int, place: flo
     assert [line for line in lines if line.endswith(FAILURE_MARKER)] == [f"  {trace[here]}{FAILURE_MARKER}"]
     assert WRONG[0].title in "\n".join(lines)
     whole = report_text(replace(result, checks=checks), EXERCISE, every=True).splitlines()
+    assert whole.count("    loud") == 50
     assert {f"  {step}" for step in trace} - {*whole} == {f"  {trace[here]}"}
     assert sum(line.startswith("  pass  ") for line in whole) == len(
         result.list_checks_with_verdict(Verdict.PASS)

@@ -36,7 +36,6 @@ from jobqueue.wording import plural, truncate
 
 FAILURE_MARKER = "   <-- here"
 REPLAY_LABEL = "  again      "
-PRINTED_LINES = 10
 VALUE_LINES = 3  # an expected or actual value is wrapped if it fits into this many
 MIN_REPEATS = 3  # this many equal calls in a row become one line
 OPENING_STEPS = 2  # a shortened trace keeps them, since they show the starting state
@@ -60,7 +59,7 @@ def format_failed_check(
     result: Result,
     where: str = FAILURE_MARKER,
     max_steps: int | None = None,
-    printed: int = PRINTED_LINES,
+    printed: int | None = None,
     *,
     keeps_new_objects: bool = False,
 ) -> Iterator[Line]:
