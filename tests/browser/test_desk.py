@@ -12,7 +12,7 @@ from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
 from webui.running_boards import with_key
-from webui.workbench.revisions import Revision
+from webui.workbench import revisions
 
 pytestmark = pytest.mark.slow
 
@@ -132,27 +132,28 @@ def test_the_cursors_line_stays_in_view_when_the_editor_shrinks_for_the_rules(ta
     assert line.bounding_box() == place
 
 
-def test_nothing_moves_when_the_cause_arrives_after_the_replay(tab, monkeypatch):
+def test_the_proof_comes_with_the_replay_and_nothing_moves_when_the_checks_end(tab, monkeypatch):
     may_go_on = Event()
-    record_result = Revision._record_check_result
+    grade = revisions.grade
 
-    def pause_after_a_failure(revision, run, result):
-        record_result(revision, run, result)
-        if result.verdict is Verdict.FAIL:
-            may_go_on.wait(PATIENCE)
+    def pause_after_a_failure(attempt):
+        for result in grade(attempt):
+            yield result
+            if result.verdict is Verdict.FAIL:
+                may_go_on.wait(PATIENCE)
 
     def measure():
         selectors = (*REPLAY, *RULES, ".cm-content")
         return [tab.locator(selector).first.bounding_box() for selector in selectors]
 
-    monkeypatch.setattr(Revision, "_record_check_result", pause_after_a_failure)
+    monkeypatch.setattr(revisions, "grade", pause_after_a_failure)
     run(tab, after_task(2).replace("job.last_error = error", "job.last_error == error"))
     expect(tab.locator("#verdict")).to_contain_text("Looking for the cause")
-    expect_in_view(tab, *REPLAY, *RULES)
+    expect_in_view(tab, *REPLAY, *RULES, "#proof")
     tab.locator(".cm-line.ran").first.wait_for()
     before = measure()
     may_go_on.set()
-    expect_in_view(tab, "#proof")
+    expect(tab.locator("#verdict")).to_contain_text("Task 2 fails")
     assert measure() == before
 
 

@@ -83,7 +83,8 @@ def test_a_learner_writes_task_1_one_method_at_a_time_and_a_typo_keeps_the_tick(
         expect(tab.locator("#task-rules li.run code").first).to_have_text(method)
         expect(tab.locator(".cm-line.run")).to_contain_text(f"task 1: {method}")
         expect(tab.locator(".cm-line.run")).to_be_in_viewport()
-        tab.locator("#caption [data-line]").click()
+        place = "#replay-hint" if method == "view" else "#caption"  # a replay shows what `submit` has done
+        tab.locator(f"{place} [data-line]").click()
         tab.keyboard.type(code)
         run(tab)
         if method in {"view", "poll"}:  # the scene waits for a press before it polls

@@ -137,7 +137,8 @@ def test_a_student_fails_a_task_passes_it_and_keeps_the_answer(tab, build):
     run(tab, wrong)
     native = runner.run(PART_ONE, wrong.encode(), Path("/answer.py"))
     assert native.open_task == 1
-    tab.locator(f".report[id^=report-{native.reported_check.name}]").wait_for(state="attached")
+    first_failure = next(check.name for check in native.checks if check.verdict == "fail")
+    tab.locator(f".report[id^=report-{first_failure}]").wait_for(state="attached")
     shows(tab, "#fields", "attempts = 2")
     tab.click("#call-0")
     shows(tab, "#fields", "attempts = 0")

@@ -471,8 +471,8 @@ def test_a_teachers_copy_gets_the_same_finding(tmp_path):
         (
             "complete A; complete A",
             (
-                "This call to `complete` is valid, but it raised `StaleTokenError: J1:1 is not the token of a "
-                "current lease on J1`."
+                "This call to `complete` is valid, but it raised `StaleTokenError: J1:1 is not the token of "
+                "the current hand-out of J1`."
             ),
         ),
     ],

@@ -70,7 +70,7 @@ def test_a_slip_that_breaks_an_earlier_task_is_shown_with_its_call_and_its_line(
     assert f"+        {SLIP}" in check(slipped, options=["--all"]).partition(CHANGES)[2]
 
     hint = jobkit("hint")
-    assert BROKEN_RULE in hint
+    assert BROKEN_RULE in " ".join(hint.split())
     assert f"{FILE.path}:{number_of(SLIP, slipped)}" in hint
     assert [guess for guess in GUESSES if guess in report + hint] == []
     assert first_steps_in(report + hint) == []

@@ -157,7 +157,7 @@ def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answ
     assert re.search(rf"http://127.0.0.1:{shell.port}/secret-\w+/build", shell.run(build))
     said = shell.run(f"! {check}")
     assert "1 failed" in said
-    assert "-> accepted   <-- here" in said
+    assert "<-- expected IllegalStateError" in said
 
 
 def test_an_exercise_is_checked_with_pytest(shell):
