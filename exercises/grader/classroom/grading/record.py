@@ -58,6 +58,7 @@ class Grade:
         likeness: A hash that is equal for answers that differ only in names, comments and layout.
         note: What was done to grade it, or why it doesn't load.
         flag: What the teacher has to decide about its points.
+        code: The name and the text of each file that ran, the answer first. The report counts these lines.
     """
 
     exercise: str
@@ -73,6 +74,7 @@ class Grade:
     likeness: str = ""
     note: str = ""
     flag: str = ""
+    code: tuple[tuple[str, str], ...] = ()
 
     @property
     def short(self) -> str:
@@ -115,7 +117,8 @@ class Grade:
         """Build a grade from its JSON form."""
         checks = tuple(CheckMark(**{**mark, "finding": tuple(mark["finding"])}) for mark in saved["checks"])
         lines = tuple((text, tone) for text, tone in saved["report"])
-        return cls(**{**saved, "checks": checks, "report": lines})
+        code = tuple((name, text) for name, text in saved.get("code", ()))
+        return cls(**{**saved, "checks": checks, "report": lines, "code": code})
 
 
 @dataclass(frozen=True, slots=True)
