@@ -14,7 +14,6 @@ from click.testing import CliRunner, Result
 
 from exercises.grader.classroom.downloads.download import read_download
 from exercises.grader.classroom.downloads.file_names import NameReader
-from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
 from exercises.grader.classroom.grading import worker_pool
 from exercises.grader.classroom.grading.class_run import NOT_REACHED, ClassRun
 from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
@@ -33,7 +32,7 @@ ROOT = Path(__file__).parents[2]
 EXERCISES = {EXERCISE.id: EXERCISE}
 # A grader that breaks in the learner's way: named by the file, it ends, hangs, or gives a grade.
 FAKE = """
-import json, os, pathlib, signal, sys, time
+import json, os, signal, sys, time
 asked = json.load(sys.stdin)
 who = asked["file"].partition("_")[0]
 checks = []
@@ -49,7 +48,7 @@ if who == "noise":
     sys.exit()
 if who == "ctrlc":
     until = time.monotonic() + 20
-    while not list(pathlib.Path(sys.argv[1]).glob("learners/ada.json")):
+    while not os.path.exists(sys.argv[1]):
         assert time.monotonic() < until
         time.sleep(0.01)
     os.kill(os.getppid(), signal.SIGINT)
@@ -78,15 +77,17 @@ def jobkit_grade(*words: object) -> Result:
     return grade_as_typed(*words, *list_isolation_options())
 
 
-def a_run(folder: Path, *learners: str) -> ClassRun:
+def a_run(folder: Path, pool: WorkerPool, *learners: str) -> ClassRun:
     for learner in learners:
         (folder / f"{learner}_ex60.py").touch()
     found = sort_download_by_learner(read_download(folder), [EXERCISE])
-    run = ClassRun(
-        found, EXERCISES, ResultsFolder(folder.with_name("out"), assign_file_names(list(found.learners)))
-    )
-    run.results.prepare()
-    return run
+    return ClassRun(found, EXERCISES, pool)
+
+
+def list_problems(run):
+    return {
+        record.label: record.problems[0].problem for record in run.build_course().records if record.problems
+    }
 
 
 def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> None:
@@ -106,16 +107,17 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
         "Recognized: 4 submissions from 4 students.\n"
         "  not graded: notes.txt: it's neither a Python file nor a notebook\n" in said.output
     )
-    assert "\nada    12 of 12    ex60 12/12\n" in said.output
+    assert "\nAda    12 of 12    ex60 12/12\n" in said.output
     assert "3 of 4 graded." in said.output
     out = folder.with_name("handed in-grades")
     written = {path.relative_to(out).as_posix(): path.read_bytes() for path in out.rglob("*") if path.is_file()}
+    assert written.pop(".written.json")  # it has the workbook's hash
     ada = json.loads(written["learners/ada.json"])
     assert (ada["points"], ada["grades"][0]["file"]) == (12, "ada/ex60_tokens.py")
     assert "didn't return within" in str(json.loads(written["learners/eve.json"])["grades"][0]["report"])
     assert {"grades.csv", "junit.xml", "learners/Böb.html", "gradescope/eve/results.json"} <= set(written)
     assert {Path(name).suffix for name in written} == {".csv", ".html", ".json", ".output", ".xlsx", ".xml"}
-    assert "\nZoe,0,12,,,,,,,,\n" in written["grades.csv"].decode()
+    assert "\nZoe,0,12,,,,,,,,,,\n" in written["grades.csv"].decode()
     assert written["grades.csv"].startswith(b"learner,")
     assert "No answer from:</strong> Zoe<" in written["class.html"].decode()
     again = jobkit_grade(folder, *options, "--jobs", 1, "--out", "again")
@@ -124,7 +126,7 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
     assert {
         path.relative_to("again").as_posix(): path.read_bytes()
         for path in Path("again").rglob("*")
-        if path.is_file() and path.suffix != ".xlsx"
+        if path.is_file() and path.name not in {"grades.xlsx", ".written.json"}
     } == written
 
 
@@ -133,11 +135,10 @@ def test_a_grader_that_breaks_costs_only_its_own_submission(
 ) -> None:
     """Crash, hang and nonsense each are a problem by name; all the others have their grades."""
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
-    run = a_run(folder, "ada", "crash", "hang", "noise", "zoe")
-    run.go(WorkerPool(EXERCISES, most_seconds=3.0), 5, lambda _: None)
-    assert [record.learner for record in run.records] == ["ada", "crash", "hang", "noise", "zoe"]
-    problems = {learner: grade.problem for learner, grade in run.ungraded_submissions}
-    assert problems == {
+    run = a_run(folder, WorkerPool(EXERCISES, most_seconds=3.0), "ada", "crash", "hang", "noise", "zoe")
+    run.go(5, lambda _: None)
+    assert [record.learner for record in run.build_course().records] == ["ada", "crash", "hang", "noise", "zoe"]
+    assert list_problems(run) == {
         "crash": "The grader itself failed: exit code 3: ",
         "hang": "The grader gave no result within 3 s.",
         "noise": "The grader itself failed: its grade cannot be read",
@@ -151,10 +152,9 @@ def test_an_answer_that_stops_its_grader_keeps_nobody_waiting(
 ) -> None:
     """It is noticed at once, not after the minutes that a grader has."""
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
-    run = a_run(folder, "still")
-    run.go(WorkerPool(EXERCISES), 1, lambda _: None)
-    problems = [grade.problem for _, grade in run.ungraded_submissions]
-    assert problems == ["The grader itself failed: the answer stopped its process"]
+    run = a_run(folder, WorkerPool(EXERCISES), "still")
+    run.go(1, lambda _: None)
+    assert list_problems(run) == {"still": "The grader itself failed: the answer stopped its process"}
 
 
 def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -168,7 +168,7 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
     assert f"Undecided: {words}\n" in said.output
     assert said.output.count("Undecided") == 1
     out = folder.with_name("handed in-grades")
-    assert f"open,1,12,1,,{words},,,,,\nopenfirst,1,12,1,,,,,,,\n" in (out / "grades.csv").read_text(
+    assert f"open,1,12,,1,,{words},,,,,,\nopenfirst,1,12,1,1,,,,,,,,\n" in (out / "grades.csv").read_text(
         encoding="utf-8"
     )
     assert "6 of 12 points undecided" in (out / "learners" / "open.html").read_text(encoding="utf-8")
@@ -177,17 +177,15 @@ def test_what_stays_undecided_is_no_silent_zero(folder: Path, monkeypatch: pytes
 def test_ctrl_c_leaves_what_is_done(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The rest is named as not reached, in the records too, and no grader process stays."""
     monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
-    run = a_run(folder, "ada", "hang")
+    run = a_run(folder, WorkerPool(EXERCISES), "ada", "hang")
 
     def ctrl_c(_: object) -> None:
         raise KeyboardInterrupt
 
-    run.go(WorkerPool(EXERCISES), 2, ctrl_c)
+    run.go(2, ctrl_c)
     assert run.stopped
-    assert [(learner, grade.problem) for learner, grade in run.ungraded_submissions] == [("hang", NOT_REACHED)]
-    assert (run.results.folder / "learners" / "ada.json").exists()
-    assert not (run.results.folder / "learners" / "hang.json").exists()
-    assert "hang,0,12,not graded" in (run.results.folder / "grades.csv").read_text(encoding="utf-8")
+    assert list_problems(run) == {"hang": NOT_REACHED}
+    assert [record.points for record in run.build_course().records] == [1, 0]
 
 
 @pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGINT for one process")
@@ -199,7 +197,10 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
         "from exercises.grader.classroom.grading import worker_pool\n"
-        f"worker_pool.COMMAND = {(*FAKE_COMMAND, f'{folder}-grades')!r}\n"
+        f"worker_pool.COMMAND = {(*FAKE_COMMAND, f'{folder}-first')!r}\n"
+        # The progress bar's first step shows that the first grade has arrived.
+        "import click._termui_impl, pathlib\n"
+        f"click._termui_impl.ProgressBar.update = lambda *_: pathlib.Path({f'{folder}-first'!r}).touch()\n"
         "from webui.cli.classroom import grade\n"
         f"grade([{str(folder)!r}, '--jobs', '2', '--no-isolation'])\n"
     )
@@ -239,18 +240,6 @@ def test_a_mistake_is_answered_in_one_line(folder: Path, words: tuple[str, ...],
     assert said.exit_code == 2
     assert said.output.splitlines()[-1].startswith(says)
     assert sorted(path.name for path in Path().rglob("*.*")) == ["ada_ex60.py"]
-
-
-def test_what_an_earlier_run_wrote_is_named(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A learner who is gone keeps the old files; nobody should take them for new ones."""
-    monkeypatch.setattr(worker_pool, "COMMAND", FAKE_COMMAND)
-    for learner in ("ada", "bob"):
-        (folder / f"{learner}_ex60.py").touch()
-    assert grade_as_typed(folder, "--format", "csv", "--no-isolation").exit_code == 0
-    (folder / "bob_ex60.py").unlink()
-    said = grade_as_typed(folder, "--format", "csv", "--no-isolation")
-    old = folder.with_name("handed in-grades") / "learners" / "bob.json"
-    assert f"1 file in {old.parent.parent} is from an earlier run and was kept, like {old}." in said.stderr
 
 
 def test_every_exercise_can_be_graded() -> None:

@@ -3,6 +3,7 @@
 import base64
 import csv
 import hashlib
+import html
 import io
 import json
 import re
@@ -73,11 +74,12 @@ def test_a_record_survives_its_own_json() -> None:
 
 def test_the_table_has_a_row_for_each_learner_and_no_formula() -> None:
     """A spreadsheet takes a text that begins with = for a formula."""
-    head, first, second = csv.reader(io.StringIO(table([RECORD, OTHER])))
+    head, first, second = csv.reader(io.StringIO(table(Course((RECORD, OTHER)))))
     assert head == [
         "learner",
         "points",
         "possible",
+        "final",
         "ex60_tokens",
         "ex61_backoff",
         "problems",
@@ -87,10 +89,11 @@ def test_the_table_has_a_row_for_each_learner_and_no_formula() -> None:
         "id",
         "notes",
         "similar to",
+        "comment",
     ]
-    assert first[:5] == [f"'={EVIL}", "3", "33", "3", "not graded"]
-    assert first[5].startswith("'=x.py: The grader failed")
-    assert second == ["ada", "3", "3", "3", *[""] * 8]
+    assert first[:6] == [f"'={EVIL}", "3", "33", "", "3", "not graded"]
+    assert first[6].startswith("'=x.py: The grader failed")
+    assert second == ["ada", "3", "3", "", "3", *[""] * 9]
 
 
 def test_junit_counts_what_it_holds() -> None:
@@ -146,10 +149,11 @@ class _Tags(HTMLParser):
 
 def test_a_page_shows_everything_and_runs_nothing() -> None:
     """What learners wrote is text there; the policy allows the page's own style and nothing else."""
-    text = page(RECORD)
+    text = page(replace(RECORD, comment=EVIL, grades=(replace(GOOD, code=((EVIL, EVIL),)), RECORD.grades[1])))
     seen = _Tags(text)
     assert not {tag for tag, _ in seen.tags} & {"script", "b", "iframe", "img", "link", "object", "form"}
-    assert "".join(seen.words).count("<script>alert(1)</script>") == 5  # title, heading, file, report, problem
+    places = ("title", "heading", "comment", "report", "file", "code", "problem")
+    assert "".join(seen.words).count("<script>alert(1)</script>") == len(places)
     [style] = re.findall(r"<style>(.*?)</style>", text, re.DOTALL)
     mark = base64.b64encode(hashlib.sha256(style.encode()).digest()).decode()
     assert f"default-src 'none'; style-src 'sha256-{mark}'" in text
@@ -179,7 +183,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         '<td>It ends.</td><td class="number">0 of 3</td>',
         "<td>ada; zoe</td><td>each other</td></tr>",
         "<td>unknown</td><td>&lt;/script&gt;",
-        "jobkit grade FOLDER --seed 4711",
+        "seed 4711",
         "<td>Not graded: The grader failed",
     ):
         assert words in text, words
@@ -381,13 +385,6 @@ def test_a_mistake_is_answered_in_one_line(
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.parametrize(("skipped", "is_pointed_out"), [(7, False), (8, True)])
-def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped, is_pointed_out):
-    grade = replace(GOOD, checks=(*CHECKS[:2], replace(CHECKS[3], points=skipped)), possible=7 + skipped)
-    text = render_class_page(Course((Record("ada", (grade,)),), 4711, {}))
-    assert (f"{skipped} points are in skipped checks" in text) is is_pointed_out
-
-
 @pytest.mark.parametrize(
     ("label", "roster_name", "shown"),
     [
@@ -398,6 +395,6 @@ def test_the_class_page_points_out_a_mark_that_is_mostly_skipped_checks(skipped,
 )
 def test_the_pages_show_the_rosters_name(label, roster_name, shown):
     record = Record(label, (GOOD,), roster_name=roster_name)
-    assert f"<h1>{shown}</h1>" in page(record)
+    assert f"<h1>{html.escape(roster_name or label)}</h1>" in page(record)
     assert f"<td>{shown}</td>" in render_class_page(Course((record,)))
-    assert record.as_json() == Record(label, (GOOD,)).as_json()
+    assert Record.read(record.as_json()).roster_name == roster_name

@@ -8,7 +8,6 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
 from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.record import CheckMark, Grade
 from exercises.grader.classroom.grading.single import grade
@@ -247,18 +246,16 @@ def worth(points, **fields):
 
 
 def compared(folder, files, points, exercise=OWN_QUEUE):
-    """Grade one learner's files. Return the flags in their saved record, and the names of the graded files."""
+    """Grade one learner's files. Return the flags in their record, and the names of the graded files."""
     found = sorted_out(folder, files, only=[exercise.id], is_enrolled=lambda name: name == "ada")
-    results = ResultsFolder(folder / "out", assign_file_names(list(found.learners)), formats=("json",))
-    results.prepare()
     pool = PoolOfKnownGrades(points)
     finished = []
-    run = ClassRun(found, {exercise.id: exercise for exercise in EXERCISES}, results)
-    run.go(pool, 1, finished.append)
+    run = ClassRun(found, {exercise.id: exercise for exercise in EXERCISES}, pool)
+    run.go(1, finished.append)
     assert [outcome.submission for outcome in finished] == ([] if run.stopped else found.submissions)
 
-    [saved] = (folder / "out/learners").glob("*.json")
-    return json.loads(saved.read_text(encoding="utf-8"))["flags"], pool.graded
+    [record] = run.build_course().records
+    return list(record.flags), pool.graded
 
 
 # The first file of each pair isn't the one that counts.

@@ -289,6 +289,9 @@ def test_a_class_of_120_goes_from_download_to_upload(tmp_path, layout):
     ]
     for one, cells in zip(people[:120], wanted[bool(second) :], strict=False):
         cells[column] = str(one[0] % 35)
+        if layout == "Moodle":
+            comment = f"Graded with jobkit: {cells[column]} of 34 points.<br>The feedback file has your report."
+            cells["Feedback comments"] = comment
     assert table_in(tmp_path / "out/gradebook.csv") == wanted
     grades = table_in(tmp_path / "out/grades.csv")
     assert (len({one["id"] for one in grades}), {one["possible"] for one in grades}) == (121, {"34"})
@@ -587,7 +590,7 @@ def test_moodles_gradebook_in_another_language_is_scaled_to_a_given_maximum(tmp_
         0,
         ["Prénom,Nom,Courriel,Devoir: ex09 (Brut),Téléchargé", "Ada,Quill,A@example.edu,5.29,1772400000"],
     )
-    assert [row["scaled to 20"] for row in table_in(tmp_path / "out/grades.csv")] == ["5.29", "20.0"]
+    assert [row["scaled to 20"] for row in table_in(tmp_path / "out/grades.csv")] == ["5.29", "20"]
 
 
 @pytest.mark.usefixtures("asked_for")

@@ -11,7 +11,7 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
-from tests.exercises.classes import packed
+from tests.exercises.classes import packed, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
@@ -176,19 +176,40 @@ def test_each_lessons_last_command_starts_its_exercise(shell):
     assert started == set(re.findall(r"jobkit start (\w+)", "".join(lines))) != set()
 
 
-def test_the_first_week_is_graded(shell):
+def test_a_week_is_graded_adjusted_and_appealed(shell):
     [file_name] = re.findall(r"(?m)^> .*`(\w+\.py)`", TEACHING)
     assert file_name == f"{find('your_own_queue').id}.py"
-    (shell.folder / "week1.zip").write_bytes(packed({f"quillada_4711_90001_{file_name}": after_task(1)}))
+    answers = {"quillada_1": "def broken(:", "larkbo_2": after_task(3), "marshcy_3": after_task(3)}
+    (shell.folder / "week1.zip").write_bytes(
+        packed({f"{who}_9_{file_name}": text for who, text in answers.items()})
+    )
     rows = [
-        "Student,ID,SIS User ID,SIS Login ID,Section,Week 1 (77)",
-        "Points Possible,,,,,10",
-        '"Quill, Ada",4711,s1,aq,A,',
+        "Student,ID,Section,Week 1 (77)",
+        "Points Possible,,,10",
+        "Ada Quill,1,A,",
+        "Bo Lark,2,A,",
+        "Cy Marsh,3,A,",
     ]
     (shell.folder / "export.csv").write_text("\n".join(rows))
-    assert "Quill" in shell.run(printed(TEACHING, "--dry-run"))
-    [folder] = re.findall(r"writes the folder `(.*?)`", TEACHING)
-    assert (shell.folder / folder / "gradebook.csv").read_text("utf-8").rstrip().endswith("4711,s1,aq,A,10")
+    results = shell.folder / re.findall(r"writes the folder `(.*?)`", TEACHING)[0]
+
+    def read_points():
+        return [row["Week 1 (77)"] for row in table_in(results / "gradebook.csv")[1:]]
+
+    dry_run, grade = printed(TEACHING, "--dry-run").splitlines()
+    assert "Quill" in shell.run(dry_run)
+    assert "Flagged for review: Ada Quill" in shell.run(f"{grade} || test $? = 1")
+    adjustments = printed(TEACHING, "student,points")
+    (results / "adjustments.csv").write_text(adjustments)
+    shell.run(grade)
+    assert read_points() == ["7.5", "8", "10"]
+
+    (shell.folder / "appeal").mkdir()
+    (shell.folder / "appeal" / file_name).write_text(after_task(3), encoding="utf-8")
+    (results / "adjustments.csv").write_text(re.sub("Ada Quill.*", "", adjustments))
+    shell.run(printed(TEACHING, "--learner"))
+    assert read_points() == ["10", "8", "10"]
+    assert (results / "feedback.zip").exists()
 
 
 def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):

@@ -17,7 +17,7 @@ RUN_BY = {
         "tests/recipes/test_slow_report.py",
     ),
     "docs/crash-test.md": {r"\A# [\w/]+\.py\n": "tests/testing/conftest.py"},
-    "docs/for-teachers.md": {"--dry-run": COMMANDS},
+    "docs/for-teachers.md": dict.fromkeys(["--dry-run", "student,points", "--learner"], COMMANDS),
     "docs/own-exercises.md": {
         "jobkit new-exercise": COMMANDS,
         "splits_evenly": "tests/exercises/test_own_exercises.py",

@@ -1,7 +1,8 @@
 """The first step of `jobkit grade`, which finds out who handed in which files before any answer runs.
 
-`plan_grading` sorts the download's files by learner and exercise, matches the learners with the teacher's
-lists, and chooses the gradebook's columns. It prints what it finds, and writes no file.
+`plan_grading` sorts the download's files by learner and exercise, adds the results of earlier runs, matches the
+learners with the teacher's lists, chooses the gradebook's columns and reads the adjustments. It prints what it
+finds, and writes no file.
 
 The teacher can give two lists: the course system's export (--gradebook) and a roster (--roster). Both are read
 as a `Roster`. The *download* is the folder or zip file of submissions. A *flag* is a warning about one learner,
@@ -12,25 +13,38 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
 from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.classroom.api import (
+    GRADEBOOK,
     PLAIN,
+    Adjustments,
     ColumnRequest,
+    Course,
     DownloadListing,
     Gradebook,
+    Record,
     Roster,
+    RosterEntry,
     RosterMatches,
+    Scale,
     SortedDownload,
     apply_roster_matches,
     build_enrollment_check,
+    copy_lateness,
     flag_missing_submissions,
     flag_unmatched_learners,
+    format_assignment_name,
     format_tasks_label,
+    join_earlier_results,
     match_learners,
+    match_missing_learners,
+    read_adjustments,
     read_download,
+    read_results,
     read_roster,
     share_team_submissions,
     sort_download_by_learner,
@@ -75,7 +89,7 @@ class PlannedGradebook(NamedTuple):
     """A gradebook whose columns are chosen, with its rows matched to the learners."""
 
     book: Gradebook
-    matches: RosterMatches
+    entries: dict[str, RosterEntry]
 
 
 class GradingPlan(NamedTuple):
@@ -84,34 +98,59 @@ class GradingPlan(NamedTuple):
     Attributes:
         download: the learners and their submissions, with the flags and doubts.
         class_list: the learners' entries in --roster, or else in --gradebook; None without either.
-        gradebook: None without --gradebook.
+        gradebook: None without --gradebook, and if its column is in doubt.
+        scales: the gradebook's columns, or else one scale for all exercises.
+        adjustments: the teacher's points and comments.
+        folder: the folder for the results.
+        earlier: the results that this folder has already.
+        earlier_records: their records, by the learners' labels in `download`.
+        assignment: like "your_own_queue tasks 1-3", with --tasks.
+        ownerless: the doubts about files without a student, by the name of their download.
     """
 
     download: SortedDownload
     class_list: RosterMatches | None
     gradebook: PlannedGradebook | None
+    scales: list[Scale]
+    adjustments: Adjustments
+    folder: Path
+    earlier: Course
+    earlier_records: dict[str, Record]
+    assignment: str
+    ownerless: dict[str, Sequence[str]]
 
 
 def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> GradingPlan:
-    """Read the submissions, the roster and the gradebook, and print what was recognized.
+    """Read the submissions, the earlier results and the teacher's files, and print what was recognized.
 
     `exercises` has all exercises by id.
     """
+    assignment = format_assignment_name(exercises[find(options.only[0]).id]) if options.tasks else ""
+    source = options.folder.resolve()
+    folder = options.out or source.with_name("-".join([source.name, "grades", *assignment.split()]))
+    earlier = read_results(folder, assignment)
     rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
     download = _group_files_by_learner(options, exercises, rosters)
 
     # The steps from here on add learners, flags and doubts to `download`.
+    ownerless = {**earlier.ownerless, source.name.removesuffix(".zip"): tuple(download.doubts)}
+    download.doubts = list(dict.fromkeys(chain.from_iterable(ownerless.values())))
+    share_team_submissions(download, rosters)
+    class_roster = rosters[-1] if rosters else None  # --roster, if both lists are given
+    earlier_records = join_earlier_results(
+        download, earlier, class_roster, is_named=bool(options.learner), has_only=bool(options.only)
+    )
+    for name in download.assigned:
+        find(name)  # it raises if the earlier results are for an exercise that isn't available now
     matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
-    class_list = None
-    if matched:
-        class_list = matched[-1].matches  # those of --roster, if both lists are given
-        apply_roster_matches(download, class_list)
 
     gradebook = None
     if options.gradebook:
         export = matched[0]  # `rosters` has the gradebook first
-        book = _choose_gradebook_columns(download, export.roster, options, exercises)
-        gradebook = PlannedGradebook(book, export.matches)
+        book = _choose_gradebook_columns(download, export.roster, options, exercises, earlier)
+        book.flag_unknown_words(download, export.matches.entries)
+        entries = export.matches.entries | match_missing_learners(download, *export)
+        gradebook = PlannedGradebook(book, entries) if book.columns else None
 
     for roster, matches in matched:
         if gradebook and gradebook.book.roster is roster:
@@ -123,7 +162,38 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
 
     show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
     show(class_report.describe_deadline(download, options.due))
-    return GradingPlan(download, class_list, gradebook)
+    possible = tuple(exercises[name].points for name in download.assigned)
+    scales = [Scale("", tuple(download.assigned), possible, options.max_points or sum(possible))]
+    if gradebook:
+        scales = gradebook.book.list_scales()
+    elif (folder / GRADEBOOK).exists():
+        advice = download.doubts[-1] if options.gradebook else "Pass --gradebook again."
+        raise ExerciseError(f"Nothing was graded, because {folder / GRADEBOOK} would be out of date. {advice}")
+    _require_same_scale(download, earlier, scales)
+
+    return GradingPlan(
+        download=download,
+        class_list=matched[-1].matches if matched else None,
+        gradebook=gradebook,
+        scales=scales,
+        adjustments=read_adjustments(folder, download.learners, scales),
+        folder=folder,
+        earlier=earlier,
+        earlier_records=earlier_records,
+        assignment=assignment,
+        ownerless=ownerless,
+    )
+
+
+def _require_same_scale(download: SortedDownload, earlier: Course, scales: Sequence[Scale]) -> None:
+    """Raise `ExerciseError` if a forgotten option would change the points of students who aren't regraded."""
+    maximum = sum(scale.maximum for scale in scales)
+    for record in earlier.records[:1]:
+        if download.kept and record.marks and record.maximum != maximum:
+            raise ExerciseError(
+                f"The earlier points are out of {record.maximum:g}, and these would be out of {maximum:g}. "
+                "Pass the same options as before, or choose a new folder with --out."
+            )
 
 
 def _group_files_by_learner(
@@ -186,16 +256,22 @@ def _match_learners_to_rosters(
     download: SortedDownload, rosters: Sequence[Roster], export_path: Path | None
 ) -> list[MatchedRoster]:
     """Match the learners with each roster in turn, and flag the learners who don't match."""
-    share_team_submissions(download, rosters)
     matched = [MatchedRoster(roster, match_learners(download, roster)) for roster in rosters]
     for roster, matches in matched:
         # A learner without a row in the gradebook would get no points.
         flag_unmatched_learners(download, roster, matches, needs_all=roster.path == export_path)
+        copy_lateness(download, matches)
+    if matched:
+        apply_roster_matches(download, matched[-1].matches)
     return matched
 
 
 def _choose_gradebook_columns(
-    download: SortedDownload, export: Roster, options: GradeOptions, exercises: Mapping[str, Exercise]
+    download: SortedDownload,
+    export: Roster,
+    options: GradeOptions,
+    exercises: Mapping[str, Exercise],
+    earlier: Course,
 ) -> Gradebook:
     """Choose the gradebook columns that receive points, and print the choice."""
     request = ColumnRequest(
@@ -205,9 +281,10 @@ def _choose_gradebook_columns(
         maximum=options.max_points,
         title=download.title,
         tasks=format_tasks_label(options.tasks) if options.tasks else "",
+        filled_before=[mark.title for mark in earlier.records[0].marks] if earlier.records else (),
     )
     book = Gradebook(export, request)
-    if not request.is_explicit:
+    if not request.is_explicit and not download.kept:
         _reject_rarely_submitted(book, download)
     say(f"Gradebook from {book.system or 'an unknown system'}: {'; '.join(book.plan())}.")
     show(class_report.build_item_lines("Note", book.notes, "plain", whole=True))

@@ -14,9 +14,13 @@ from pathlib import Path, PurePosixPath
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.api import (
+    ADJUSTMENTS,
+    FEEDBACK,
     JOBKITS_FILE,
     KIT,
-    ClassRun,
+    UPLOAD_MENUS,
+    Course,
+    Feedback,
     FilledGradebook,
     Grade,
     Learner,
@@ -26,6 +30,7 @@ from exercises.grader.classroom.api import (
     SortedDownload,
     build_name_sort_key,
     format_assignment_name,
+    format_points,
 )
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, Tone
@@ -135,6 +140,21 @@ def describe_deadline(download: SortedDownload, due: datetime | None) -> Iterato
         yield Line(f"The download has no submission time for {count}, so --due can't mark them as late.")
 
 
+def describe_earlier_grades(download: SortedDownload, reused: int) -> Iterator[Line]:
+    """Yield lines about the students and the unchanged answers that keep their earlier grades."""
+    if names := [download.learners[label].roster_name or label for label in download.kept]:
+        students = f"{plural(len(names), 'student')} ({_join_names(names)})"
+        yield Line(f"Kept from earlier runs, because this download has nothing newer: {students}.")
+    if reused:
+        yield Line(f"Unchanged since the last run: {plural(reused, 'submission')}.")
+
+
+def _join_names(labels: Sequence[str], most: int = 3) -> str:
+    separator = "; " if any("," in label for label in labels) else ", "
+    names = separator.join(labels[:most])
+    return f"{names} and {len(labels) - most} more" if len(labels) > most else names
+
+
 def build_dry_run_lines(download: SortedDownload, matches: RosterMatches | None) -> Iterator[Line]:
     """Yield the report of --dry-run, which lists each learner with their roster entry and files.
 
@@ -162,7 +182,9 @@ def _describe_learner(label: str, learner: Learner, matches: RosterMatches | Non
     yield Line(f"{learner.name}, id {learner.id}" if learner.id else learner.name, "strong")
     if learner.team:
         yield Line(f"  team: {learner.team}")
-    if learner.is_missing:
+    if learner.is_kept and not learner.is_missing:
+        yield Line("  kept from an earlier run")
+    elif learner.is_missing:
         yield Line("  nothing in the download" if learner.flags else "  handed in nothing")
     elif matches:
         entry = matches.entries.get(label)
@@ -172,47 +194,63 @@ def _describe_learner(label: str, learner: Learner, matches: RosterMatches | Non
 # -- after grading ---------------------------------------------------------------------------------------
 
 
-def summarize_grades(run: ClassRun) -> Iterator[Line]:
+def summarize_grades(course: Course) -> Iterator[Line]:
     """Yield a line with each learner's points, followed by notes and warnings for the teacher."""
-    records = run.records
-    width = max((len(record.label) for record in records), default=0)
+    width = max((len(_get_name(record)) for record in course.records), default=0)
     notes = []
-    skipped = []
+    problems = []
+    undecided = []
     flags = []
-    for record in records:
+    for record in course.records:
         late = f"  late: {', '.join(record.late)}" if record.late else ""
-        yield Line(f"{record.label:<{width}}  {_format_points(record)}{late}")
+        yield Line(f"{_get_name(record):<{width}}  {_format_points(record)}{late}")
         notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
-        skipped += [
-            f"{record.label}, {grade.short}: {grade.skipped_checks_advice}"
-            for grade in record.grades
-            if grade.skipped_checks_advice
-        ]
-        flags += [f"{record.label}: {flag}" for flag in record.all_review_flags]
+        if record.needs_review:
+            problems += [f"{grade.file}: {grade.problem}" for grade in record.problems]
+            undecided += [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades]
+            flags += [f"{_get_name(record)}: {flag}" for flag in record.all_review_flags]
 
     yield from build_item_lines("Note", notes, "quiet")
-    yield from build_item_lines("Similar", list(_format_similar_groups(run)), "plain")
-    yield from _describe_uncompared_answers(run)
-    yield from build_item_lines("Mostly skipped", skipped, "plain", whole=True)  # grades.csv doesn't show these
+    yield from build_item_lines("Similar", list(_format_similar_groups(course)), "plain")
+    yield from _describe_uncompared_answers(course)
+    yield from build_item_lines("No grade", problems)
+    yield from build_item_lines("Undecided", undecided)
     yield from build_item_lines(
-        "No grade", [f"{grade.file}: {grade.problem}" for _, grade in run.ungraded_submissions]
-    )
-    yield from build_item_lines(
-        "Undecided", [f"{grade.file}: {grade.undecided_message}" for grade in run.undecided_grades]
-    )
-    yield from build_item_lines(
-        "Flagged for review", run.found.doubts, whole=True
+        "Flagged for review", course.doubts, whole=True
     )  # grades.csv has no row for these
     yield from build_item_lines("Flagged for review", flags)
+    if any(record.needs_review for record in course.records):
+        yield Line(f"To settle a flag, give the student points in {ADJUSTMENTS}, and run this command again.")
+
+
+def _get_name(record: Record) -> str:
+    """Return a name that adjustments.csv accepts, and that is easier to read than Canvas's "quillada"."""
+    return record.unique_name or record.roster_name or record.learner
 
 
 def _format_points(record: Record) -> str:
     """Return a learner's total and grades, such as "  14 of 20    newest_wins 4/10  ex51 10/10"."""
     if record.grades:
-        return f"{record.points:>4} of {record.possible:<4}  {'  '.join(map(_format_grade, record.grades))}"
+        total = f"{format_points(record.computed if record.final is None else record.final) or '-':>4}"
+        return f"{total} of {record.maximum:<4g}  {'  '.join(map(_format_grade, record.grades))}"
+    points = f"{format_points(record.final) or '-':>4}"
     if record.not_graded:
-        return "   - handed in, not graded"
-    return "   - nothing in the download" if record.flags else "   - handed in nothing"
+        return f"{points} handed in, not graded"
+    return f"{points} nothing in the download" if record.flags else f"{points} handed in nothing"
+
+
+def describe_changes(course: Course, earlier: Mapping[str, Record]) -> Iterator[Line]:
+    """Yield a line for each learner who was regraded, or whose points the teacher has decided."""
+    for record in course.records:
+        before = earlier.get(record.label, record)
+        if before.points != record.points or before.origin.hand_ins != record.origin.hand_ins:
+            points = f"{record.points} of the checks' {record.possible} points, and had {before.points}"
+            yield Line(f"Regraded: {_get_name(record)} has {points}.")
+        if record.is_settled:
+            computed = format_points(record.computed) or "nothing"
+            settled = " That settles their flag." if record.doubts else ""
+            final = f"{format_points(record.final)} of {record.maximum:g}"
+            yield Line(f"Adjusted: {_get_name(record)} gets {final} (computed: {computed}).{settled}")
 
 
 def _format_grade(grade: Grade) -> str:
@@ -225,42 +263,66 @@ def _format_grade(grade: Grade) -> str:
     return f"{grade.short} {points}{undecided_mark}/{grade.possible}"
 
 
-def _format_similar_groups(run: ClassRun) -> Iterator[str]:
+def _format_similar_groups(course: Course) -> Iterator[str]:
     """Yield the learners of each group of similar answers, such as "newest_wins: ada, bo"."""
-    for exercise_id, groups in run.groups.items():
+    for exercise_id, groups in course.groups.items():
         for group in groups:
-            separator = "; " if any("," in label for label in group.learners) else ", "
-            names = separator.join(group.learners[:MAX_SHOWN_ITEMS])
-            if len(group.learners) > MAX_SHOWN_ITEMS:
-                names += f" and {len(group.learners) - MAX_SHOWN_ITEMS} more"
             kit = f", like {KIT}" if group.has_the_kits else ""
-            yield f"{shorten_exercise_id(exercise_id)}: {names}{kit}"
+            yield f"{shorten_exercise_id(exercise_id)}: {_join_names(group.learners, MAX_SHOWN_ITEMS)}{kit}"
 
 
-def _describe_uncompared_answers(run: ClassRun) -> Iterator[Line]:
+def _describe_uncompared_answers(course: Course) -> Iterator[Line]:
     """Yield a line for each exercise, with the number of answers that the similarity search skipped."""
-    for exercise_id, labels in run.not_compared.items():
+    for exercise_id, labels in course.not_compared.items():
         if labels:
-            count = f"{len(labels)} of {plural(run.found.counts[exercise_id], 'answer')}"
+            answers = [record for record in course.records if exercise_id not in record.missing]
+            count = f"{len(labels)} of {plural(len(answers), 'answer')}"
             why = "too short, or can't be parsed"
             yield Line(
                 f"Not compared for similarity: {shorten_exercise_id(exercise_id)}: {count} ({why})", "quiet"
             )
 
 
-def describe_gradebook(filled: FilledGradebook, path: Path, learner_count: int) -> Iterator[Line]:
+def describe_gradebook(
+    filled: FilledGradebook, records: Sequence[Record], path: Path, learner_count: int
+) -> Iterator[Line]:
     """Yield lines that report which students' points were written to the gradebook at `path`."""
-    omitted = [f"{label}: {why}" for label, why in filled.left.items()]
-    yield from build_item_lines("Not in the gradebook", omitted, whole=True)  # no file has these lines
+    omitted = [record for record in records if record.needs_review or record.not_uploaded]
+    reasons = [f"{_get_name(record)}: {record.not_uploaded or 'flagged for review'}" for record in omitted]
+    yield from build_item_lines("Not in the gradebook", reasons, whole=True)
     yield from build_item_lines("Replaced", filled.replaced, "plain", whole=True)
     replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
     yield Line(f"Points for {filled.rows} of {learner_count} students are in {path}.{replaced}", "strong")
 
 
-def build_closing_line(run: ClassRun) -> Line:
+def describe_feedback(feedback: Feedback | None, layout: str, folder: Path) -> Iterator[Line]:
+    """Yield lines that say where the students' reports are, and how they get back to the students."""
+    if feedback is None:
+        yield Line(
+            f"jobkit knows no upload of feedback for {layout}. The reports are in {folder / 'learners'}."
+        )
+        return
+    reasons = [
+        f"{label}: {why}. Send their page in learners/ yourself." for label, why in feedback.left.items()
+    ]
+    yield from build_item_lines(f"Not in {FEEDBACK}", reasons, "plain", whole=True)
+    reports = f"Reports for {plural(feedback.students, 'student')} are in {folder / FEEDBACK}"
+    yield Line(f'{reports}, for "{UPLOAD_MENUS[layout]}" in {layout}.', "strong")
+
+
+def build_closing_line(course: Course, folder: Path, *, is_stopped: bool) -> Line:
     """Return the report's last line, with the number of graded submissions and the results folder."""
-    graded = len(run.found.submissions) - len(run.ungraded_submissions)
-    without_an_answer = [record for record in run.records if record.not_graded and not record.grades]
-    total = len(run.found.submissions) + len(without_an_answer)
-    stopped = "Stopped. " if run.stopped else ""
-    return Line(f"{stopped}{graded} of {total} graded. Results: {run.results.folder}", "strong")
+    with_work = [record for record in course.records if record.has_work]
+    graded = sum(len(record.grades) - len(record.problems) for record in with_work)
+    total = sum(max(len(record.grades), 1) for record in with_work)
+    stopped = "Stopped. " if is_stopped else ""
+    return Line(f"{stopped}{graded} of {total} graded. Results: {folder}", "strong")
+
+
+def describe_edited_files(saved: Sequence[Path]) -> str:
+    """Return a warning that says where the teacher's edited files are now."""
+    paths = _join_names([str(path) for path in saved])
+    return (
+        f"Files that you edited, or that an older jobkit wrote, were moved aside: {paths}. "
+        f"The new results don't have your edits. To change points, use {ADJUSTMENTS}."
+    )

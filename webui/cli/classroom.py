@@ -1,7 +1,7 @@
 """`jobkit grade`: grades a class's submissions, and writes the results and the gradebook.
 
 It has three steps. `class_plan.py` finds out who handed in which files, `_grade_submissions` checks every
-answer, and `_report_results` prints the points and fills in the gradebook. --dry-run ends after the first step.
+answer, and `_write_results` writes the folder and prints the points. --dry-run ends after the first step.
 
 The printed lines are in `class_report.py`, and the grading itself is in `exercises/grader/classroom/`.
 """
@@ -10,6 +10,7 @@ import math
 import sys
 from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -17,27 +18,28 @@ from typing import Any
 import click
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.api import FILE as GRADEBOOK_FILE
 from exercises.grader.classroom.api import (
+    ADJUSTMENTS,
+    FEEDBACK,
     FORMATS,
+    GRADEBOOK,
+    UPLOAD_MENUS,
     ClassRun,
-    Gradebook,
-    ResultsFolder,
-    RosterMatches,
-    SortedDownload,
     WorkerPool,
-    assign_file_names,
-    build_name_sort_key,
-    format_assignment_name,
+    add_marks,
+    build_blank_adjustments,
+    build_result_files,
     narrow_to_tasks,
+    pack_feedback,
     parse_task_numbers,
+    write_results,
 )
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
+from exercises.grader.lines import Line
 from exercises.grader.running import MAX_SEED, count_usable_processors
-from exercises.system.files import write_whole
-from jobqueue.wording import plural
+from exercises.system.files import make_private_folder
 from webui.cli import class_report
-from webui.cli.class_plan import GradeOptions, PlannedGradebook, plan_grading
+from webui.cli.class_plan import GradeOptions, GradingPlan, plan_grading
 from webui.cli.common import warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
@@ -74,7 +76,7 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
         "jobkit grade submissions.zip --dry-run     list the students and their files",
         "jobkit grade submissions.zip --only your_own_queue --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
-        "jobkit grade handed_in --learner ada       grade one student's folder",
+        'jobkit grade appeal --learner "Ada Quill" --out week1    regrade one student',
         note="Students' code runs in a sandbox, which needs Linux with bubblewrap. Without a sandbox, the "
         "command stops unless you add --no-isolation.",
     )
@@ -84,7 +86,8 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
     "--out",
     type=click.Path(path_type=Path),
     help="The folder for the results. Defaults to FOLDER-grades. With --tasks, the default is like "
-    "FOLDER-grades-your_own_queue-task-1.",
+    "FOLDER-grades-your_own_queue-task-1. If it has results already, the students in FOLDER are updated, "
+    "and the others are kept.",
 )
 @click.option(
     "--only",
@@ -126,8 +129,7 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
     type=click.FloatRange(0.01, 1_000_000),
     metavar="N",
     callback=_reject_nan,
-    help="Scale the points so that a full score is N. This applies to an extra column in grades.csv, and to "
-    "a gradebook that has no maximum.",
+    help="Scale the points so that a full score is N, unless the gradebook has a maximum.",
 )
 @click.option(
     "--due",
@@ -139,8 +141,8 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
 @click.option(
     "--seed",
     type=click.IntRange(0, MAX_SEED - 1),
-    help="Reuse the hidden inputs of an earlier run, such as for an appeal. That run's class.html shows the "
-    "seed.",
+    help="The seed of the hidden inputs, which class.html shows. Defaults to that of the results in --out, or "
+    "else to a random one.",
 )
 @click.option(
     "--no-isolation", is_flag=True, help="Run students' code with your permissions, without bubblewrap."
@@ -155,7 +157,8 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
     """Grade a folder of submissions, or a zip file of them.
 
     FOLDER can be a download from Canvas, Moodle, Blackboard, Brightspace or Gradescope. It can also contain one
-    file, folder or zip file per student. For an overview of the results, open class.html.
+    file, folder or zip file per student. For an overview of the results, open class.html. To change points or
+    add comments, edit adjustments.csv and run the command again.
 
     The exit code is 0 if the points are ready, 1 if something is flagged for review, and 2 after an error.
     """
@@ -169,9 +172,11 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
         show(class_report.build_dry_run_lines(plan.download, plan.class_list))
         context.exit(1 if plan.download.doubts or plan.download.flags else 0)
 
-    run = _grade_submissions(plan.download, options, exercises)
-    _report_results(run, plan.gradebook)
-    context.exit(_choose_exit_code(run))
+    run = _grade_submissions(plan, options, exercises)
+    is_ready = _write_results(run, plan, options)
+    if run.stopped:
+        context.exit(INTERRUPTED_EXIT_CODE)
+    context.exit(0 if is_ready else 1)
 
 
 def _load_exercises(options: GradeOptions) -> dict[str, Exercise]:
@@ -199,24 +204,25 @@ def _load_exercises(options: GradeOptions) -> dict[str, Exercise]:
     return exercises
 
 
-def _grade_submissions(
-    download: SortedDownload, options: GradeOptions, exercises: Mapping[str, Exercise]
-) -> ClassRun:
-    """Grade every submission and write the result files, with a progress bar on standard error."""
-    pool = WorkerPool(exercises, options.seed, isolate=not options.no_isolation)
+def _grade_submissions(plan: GradingPlan, options: GradeOptions, exercises: Mapping[str, Exercise]) -> ClassRun:
+    """Grade every new submission, with a progress bar on standard error."""
+    download = plan.download
+    seed = plan.earlier.seed if options.seed is None and plan.earlier.records else options.seed
+    pool = WorkerPool(exercises, seed, isolate=not options.no_isolation)
     if options.no_isolation:
         say("Students' code runs with your permissions, and isn't isolated.")
     else:
         _require_isolation(pool, [exercises[name] for name in download.assigned])
         say("Students' code runs isolated by bubblewrap, with no access to the network or to your files.")
+    make_private_folder(plan.folder)  # now, so that a wrong --out doesn't cost the grading
 
-    assignment = format_assignment_name(exercises[download.assigned[0]]) if options.tasks else ""
-    results = _prepare_results_folder(download, options, assignment)
-    run = ClassRun(download, exercises, results, maximum=options.max_points, tasks=options.tasks)
-
-    count = len(download.submissions)
+    run = ClassRun(download, exercises, pool, plan.earlier_records)
+    if not options.learner:
+        run.reuse_grades()
+    show(class_report.describe_earlier_grades(download, reused=len(run.grades)))
+    count = len(download.submissions) - len(run.grades)
     with click.progressbar(length=count, label=f"Grading {count}", file=sys.stderr, show_pos=True) as bar:
-        run.go(pool, options.jobs or count_usable_processors(), lambda _outcome: bar.update(1))
+        run.go(options.jobs or count_usable_processors(), lambda _outcome: bar.update(1))
     return run
 
 
@@ -229,49 +235,43 @@ def _require_isolation(pool: WorkerPool, assigned: list[Exercise]) -> None:
             )
 
 
-def _prepare_results_folder(download: SortedDownload, options: GradeOptions, assignment: str) -> ResultsFolder:
-    """Prepare the folder for the result files.
+def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> bool:
+    """Apply the adjustments, write the folder, and print the points and the files to upload.
 
-    That is --out, or else a folder beside the submissions whose name includes the assigned tasks.
+    Return whether the results are ready to upload without a review.
     """
-    folder = options.out
-    if folder is None:
-        source = options.folder.resolve()
-        folder = source.with_name("-".join([source.name, "grades", *assignment.split()]))
-    handed_in = [label for label, learner in download.learners.items() if not learner.is_missing]
-    names = assign_file_names(sorted(handed_in, key=build_name_sort_key))
-    results = ResultsFolder(folder, names, options.formats or FORMATS, assignment)
-    results.prepare()
-    return results
-
-
-def _report_results(run: ClassRun, gradebook: PlannedGradebook | None) -> None:
-    """Print the points, write the gradebook, and warn of old files among the results."""
-    show(class_report.summarize_grades(run))
-    if gradebook and gradebook.book.columns:
-        _write_gradebook(gradebook.book, run, gradebook.matches)
-    show([class_report.build_closing_line(run)])
-    _warn_of_old_result_files(run.results)
-
-
-def _write_gradebook(book: Gradebook, run: ClassRun, matches: RosterMatches) -> None:
-    filled = book.fill_in_points(run.records, matches.entries)
-    path = run.results.folder / GRADEBOOK_FILE
-    write_whole(path, filled.content)
-    run.results.written.add(path)  # or it would count as left over from an earlier run
-    show(class_report.describe_gradebook(filled, path, len(book.roster.entries)))
-
-
-def _warn_of_old_result_files(results: ResultsFolder) -> None:
-    if old_files := results.list_stale_files():
-        verb_phrase = (
-            "is from an earlier run and was" if len(old_files) == 1 else "are from an earlier run and were"
+    course = run.build_course()
+    records = [add_marks(record, plan.scales, plan.adjustments) for record in course.records]
+    files = {ADJUSTMENTS: build_blank_adjustments(plan.download.learners, plan.scales)}
+    uploads: list[Line] = []
+    if plan.gradebook:
+        book, entries = plan.gradebook
+        filled = book.fill_in_points(records, entries)
+        records = [replace(record, not_uploaded=filled.left.get(record.label, "")) for record in records]
+        files[GRADEBOOK] = filled.content
+        uploads += class_report.describe_gradebook(
+            filled, records, plan.folder / GRADEBOOK, len(book.roster.entries)
         )
-        warn(f"{plural(len(old_files), 'file')} in {results.folder} {verb_phrase} kept, like {old_files[0]}.")
+    course = replace(
+        course,
+        records=tuple(records),
+        tasks=options.tasks,
+        assignment=plan.assignment,
+        ownerless=plan.ownerless,
+    )
 
+    formats = options.formats or FORMATS
+    is_scale_in_doubt = options.gradebook and not plan.gradebook
+    if "html" in formats and not is_scale_in_doubt:
+        feedback = pack_feedback(course) if course.layout in UPLOAD_MENUS else None
+        if feedback:
+            files[FEEDBACK] = feedback.content
+        uploads += class_report.describe_feedback(feedback, course.layout, plan.folder)
+    edited = write_results(plan.folder, files | build_result_files(course, formats))
 
-def _choose_exit_code(run: ClassRun) -> int:
-    if run.stopped:
-        return INTERRUPTED_EXIT_CODE
-    is_flagged = run.found.doubts or any(record.needs_review for record in run.records)
-    return 1 if is_flagged else 0
+    show(class_report.summarize_grades(course))
+    show(class_report.describe_changes(course, plan.earlier_records))
+    show([*uploads, class_report.build_closing_line(course, plan.folder, is_stopped=run.stopped)])
+    if edited:
+        warn(class_report.describe_edited_files(edited))
+    return not (edited or course.doubts or any(record.needs_review for record in records))

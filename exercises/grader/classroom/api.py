@@ -6,8 +6,7 @@ These names aren't in `__init__.py`, because the process that grades each studen
 from exercises.grader.classroom.autograder import write_autograder
 from exercises.grader.classroom.downloads.download import DownloadListing, read_download
 from exercises.grader.classroom.gradebooks.columns import ColumnRequest
-from exercises.grader.classroom.gradebooks.gradebook import FILE, FilledGradebook, Gradebook
-from exercises.grader.classroom.gradebooks.results import FORMATS, ResultsFolder, assign_file_names
+from exercises.grader.classroom.gradebooks.gradebook import FilledGradebook, Gradebook
 from exercises.grader.classroom.grading.assigned_tasks import (
     format_assignment_name,
     format_tasks_label,
@@ -15,7 +14,7 @@ from exercises.grader.classroom.grading.assigned_tasks import (
     parse_task_numbers,
 )
 from exercises.grader.classroom.grading.class_run import ClassRun
-from exercises.grader.classroom.grading.record import Grade, Record
+from exercises.grader.classroom.grading.record import Course, Grade, Record, Scale, format_points
 from exercises.grader.classroom.grading.similarity import KIT
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
@@ -23,49 +22,84 @@ from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.owners.layouts import PLAIN
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload, build_name_sort_key
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
+from exercises.grader.classroom.results.adjustments import (
+    ADJUSTMENTS,
+    Adjustments,
+    build_blank_adjustments,
+    read_adjustments,
+)
+from exercises.grader.classroom.results.earlier import join_earlier_results
+from exercises.grader.classroom.results.feedback import FEEDBACK, UPLOAD_MENUS, Feedback, pack_feedback
+from exercises.grader.classroom.results.files import FORMATS, GRADEBOOK, build_result_files
+from exercises.grader.classroom.results.folder import read_results, write_results
+from exercises.grader.classroom.results.marks import add_marks
 from exercises.grader.classroom.rosters.enrolment import (
     apply_roster_matches,
+    copy_lateness,
     flag_missing_submissions,
     flag_unmatched_learners,
 )
-from exercises.grader.classroom.rosters.matching import RosterMatches, build_enrollment_check, match_learners
+from exercises.grader.classroom.rosters.matching import (
+    RosterMatches,
+    build_enrollment_check,
+    match_learners,
+    match_missing_learners,
+)
 from exercises.grader.classroom.rosters.roster import Roster, read_roster
+from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 from exercises.grader.classroom.rosters.teams import share_team_submissions
 
 __all__ = [
-    "FILE",
+    "ADJUSTMENTS",
+    "FEEDBACK",
     "FORMATS",
+    "GRADEBOOK",
     "JOBKITS_FILE",
     "KIT",
     "PLAIN",
+    "UPLOAD_MENUS",
+    "Adjustments",
     "ClassRun",
     "ColumnRequest",
+    "Course",
     "DownloadListing",
+    "Feedback",
     "FilledGradebook",
     "Grade",
     "Gradebook",
     "Learner",
     "Record",
-    "ResultsFolder",
     "Roster",
+    "RosterEntry",
     "RosterMatches",
+    "Scale",
     "SortedDownload",
     "WorkerPool",
+    "add_marks",
     "apply_roster_matches",
-    "assign_file_names",
+    "build_blank_adjustments",
     "build_enrollment_check",
     "build_name_sort_key",
+    "build_result_files",
+    "copy_lateness",
     "flag_missing_submissions",
     "flag_unmatched_learners",
     "format_assignment_name",
+    "format_points",
     "format_tasks_label",
+    "join_earlier_results",
     "match_learners",
+    "match_missing_learners",
     "narrow_to_tasks",
+    "pack_feedback",
     "parse_task_numbers",
+    "read_adjustments",
     "read_download",
+    "read_results",
     "read_roster",
     "share_team_submissions",
     "sort_download_by_learner",
     "write_autograder",
     "write_notebook",
+    "write_results",
 ]

@@ -19,7 +19,6 @@ from pathlib import Path
 from exercises.grader import ExerciseError
 from exercises.grader.classroom.downloads.download import read_download
 from exercises.grader.classroom.formats.autograders import format_gradescope_json
-from exercises.grader.classroom.gradebooks.results import ResultsFolder, assign_file_names
 from exercises.grader.classroom.grading.assigned_tasks import narrow_to_tasks, parse_task_numbers
 from exercises.grader.classroom.grading.class_run import ClassRun
 from exercises.grader.classroom.grading.worker_pool import WorkerPool
@@ -27,7 +26,6 @@ from exercises.grader.classroom.owners.learners import Learner
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.catalogue import EXERCISES, Exercise, catalogue
 from exercises.grader.process.interpreter import PACKAGE_ROOT
-from exercises.grader.process.workspace import working_folder
 
 SCRIPTS = Path(__file__).parent / "gradescope"
 PACKAGES = ("jobqueue", "exercises", "webui", "notebooks")
@@ -141,10 +139,9 @@ def grade_submission(root: Path) -> str:
         return json.dumps({"score": 0, "output": f"Not graded: {problem} Hand in only {expected}."})
 
     download.learners.setdefault(LEARNER, Learner(LEARNER))  # an empty submission needs a record too
-    with working_folder() as scratch:
-        run = ClassRun(download, exercises, ResultsFolder(scratch, assign_file_names([LEARNER]), formats=()))
-        run.go(WorkerPool(exercises), at_once=1, on_graded=lambda _: None)
-    return format_gradescope_json(run.records[0])
+    run = ClassRun(download, exercises, WorkerPool(exercises))
+    run.go(at_once=1, on_graded=lambda _: None)
+    return format_gradescope_json(run.build_course().records[0])
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ MAX_LISTED_FILES = 20  # ungraded files that the summary lists
 def format_gradescope_json(record: Record) -> str:
     """Return one learner's grades as the text of Gradescope's results.json."""
     results: dict[str, Any] = {
-        "score": record.points,
+        "score": round(record.points + record.adjustment, 2),
         "output": "\n".join(_build_summary_lines(record)),
         "output_format": "text",
         "visibility": "visible",
@@ -41,7 +41,12 @@ def _build_summary_lines(record: Record) -> Iterator[str]:
         if grade.short not in list_named_exercises(grade.file, [grade.exercise]):
             yield f"  Expected a file named {grade.exercise}.py; graded {grade.file} in its place."
         yield from (f"  {remark}" for remark in (grade.note, grade.flag, grade.undecided_message) if remark)
-    yield from record.flags
+    if record.adjustment:
+        yield f"Your teacher has changed your points by {record.adjustment:+g}."
+    if record.comment:
+        yield f"Your teacher's comment: {record.comment}"
+    if record.needs_review:
+        yield from record.flags
     for exercise in record.missing:
         yield f"{shorten_exercise_id(exercise)}: no answer found. Hand in a file named {exercise}.py."
     jobkits_last = sorted(record.not_graded, key=lambda entry: entry[1] == JOBKITS_FILE)

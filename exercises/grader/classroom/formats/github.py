@@ -28,6 +28,9 @@ def format_github_json(record: Record) -> str:
         status = "pass"
     else:
         status = "fail"
+    if record.adjustment:  # the reporter adds up the tests' scores
+        name = "Your teacher's adjustment"
+        tests.append({"name": name, "status": "pass", "score": record.adjustment, "message": record.comment})
 
     results: dict[str, Any] = {
         "version": VERSION,

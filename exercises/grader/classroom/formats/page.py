@@ -21,10 +21,18 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
-from exercises.grader.classroom.grading.record import BROKEN, UNDECIDED, CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.record import (
+    BROKEN,
+    UNDECIDED,
+    CheckMark,
+    Course,
+    Grade,
+    Record,
+    format_points,
+)
 from exercises.grader.judging.records import Verdict
+from exercises.syntax import split_lines
 
 if TYPE_CHECKING:
     from jinja2 import Environment
@@ -85,16 +93,18 @@ class ExerciseSection:
     tasks: dict[int, int]  # the possible points of each, by its number
     grid: list[GridRow]
     mistakes: list[Row]  # the mistake's title, how many made it, and who
-    mostly_skipped: list[Row]  # the learner, their points, and how many were never judged
     not_passed: list[Row]  # the learner, their points, and the first thing that's missing
     checks: list[Row]  # the check's promise, how many pass it, and its task
     similar: list[Row]  # the learners, and what their answers resemble
     not_compared: list[str]  # the names of the learners whose answers weren't compared
 
 
-def page(record: Record) -> str:
-    """Return the HTML page with one learner's grades."""
-    return _load_templates().get_template("learner.html").render(record=record)
+def page(record: Record, *, as_text: bool = False, for_group: bool = False) -> str:
+    """Return one learner's report, which is theirs to read, as an HTML page or as plain text."""
+    template = _load_templates().get_template("learner.txt" if as_text else "learner.html")
+    return template.render(
+        record=record, name="Your group" if for_group else record.roster_name or record.learner
+    )
 
 
 def render_class_page(course: Course) -> str:
@@ -104,16 +114,10 @@ def render_class_page(course: Course) -> str:
         for grade in record.grades:
             by_exercise.setdefault(grade.exercise, []).append(LearnerGrade(record, grade))
 
-    assigned_options = ""
-    if course.tasks:
-        assigned_options = (
-            f" --only {shorten_exercise_id(course.exercises[0])} --tasks {','.join(map(str, course.tasks))}"
-        )
-
     template = _load_templates().get_template("class.html")
     return template.render(
         course=course,
-        assigned_options=assigned_options,
+        final=[_build_final_points_row(course, record) for record in course.records if record.marks],
         absent=_list_non_submitter_names(record for record in course.records if not record.grades),
         late=[f"{record.full_name}: {', '.join(record.late)}" for record in course.records if record.late],
         to_decide=list(_build_review_rows(course)),
@@ -132,17 +136,24 @@ def _load_templates() -> "Environment":
     style = (folder / "page.css").read_text(encoding="utf-8")
     templates = jinja2.Environment(
         loader=jinja2.FileSystemLoader(folder),
-        autoescape=True,
+        autoescape=jinja2.select_autoescape(),
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
     )
+    templates.filters |= {"points": format_points, "numbered": _number_lines}
     templates.globals |= {
         "style": style,
         # The content security policy in base.html allows only the style sheet with this hash.
         "style_hash": base64.b64encode(hashlib.sha256(style.encode()).digest()).decode(),
     }
     return templates
+
+
+def _number_lines(code: str) -> str:
+    return "\n".join(
+        f"{number:>4}  {line}".rstrip() for number, line in enumerate(split_lines(code.rstrip()), 1)
+    )
 
 
 def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> ExerciseSection:
@@ -163,7 +174,6 @@ def _build_exercise_section(course: Course, answers: list[LearnerGrade]) -> Exer
         tasks=tasks,
         grid=[_build_grid_row(course, record, any_grade.exercise, tasks) for record in course.records],
         mistakes=list(_build_mistake_rows(course, answers)),
-        mostly_skipped=list(_build_skipped_check_advice_rows(course, answers)),
         not_passed=list(_build_not_passed_rows(course, answers)),
         checks=list(_build_pass_rate_rows(answers)),
         similar=list(_build_similarity_rows(course, any_grade.exercise)),
@@ -217,17 +227,6 @@ def _build_mistake_rows(course: Course, answers: list[LearnerGrade]) -> Iterator
         yield title, str(len(records)), _build_learner_links(course, records)
 
 
-def _build_skipped_check_advice_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
-    """Yield a table row for each answer that fails a check and has most of its points in skipped checks."""
-    for record, grade in answers:
-        if grade.skipped_checks_advice:
-            yield (
-                _build_learner_links(course, [record]),
-                f"{grade.points} of {grade.possible}",
-                grade.skipped_checks_advice,
-            )
-
-
 def _build_not_passed_rows(course: Course, answers: list[LearnerGrade]) -> Iterator[Row]:
     """Yield a table row for each learner who hasn't passed, with their points and first failing check."""
     for record, grade in answers:
@@ -274,11 +273,18 @@ def _build_review_rows(course: Course) -> Iterator[Row]:
     """Yield a table row with the learner and the reason for each problem that the teacher must review."""
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
-        links = _build_learner_links(course, [record])
-        for flag in record.all_review_flags:
-            yield links, flag
-        for grade in (*record.problems, *record.undecided_grades):
-            yield links, f"{grade.file}: {grade.problem or grade.undecided_message}"
+        if record.needs_review:
+            yield from ((_build_learner_links(course, [record]), doubt) for doubt in record.doubts)
+
+
+def _build_final_points_row(course: Course, record: Record) -> Row:
+    remarks = [record.comment]
+    if record.is_settled:
+        remarks += [f"Settled: {doubt}" for doubt in record.doubts]
+    if record.needs_review or record.not_uploaded:
+        remarks.append(f"Not in the gradebook: {record.not_uploaded or 'flagged for review'}.")
+    links = _build_learner_links(course, [record])
+    return links, format_points(record.computed), format_points(record.final), " ".join(remarks)
 
 
 def _build_learner_links(course: Course, records: Iterable[Record]) -> list[LearnerLink]:

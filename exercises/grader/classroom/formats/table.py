@@ -10,29 +10,21 @@ from collections.abc import Iterator, Mapping, Sequence
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.formats.junit import NOT_IN_XML
-from exercises.grader.classroom.grading.record import Course, Grade, Record, format_scaled_points
+from exercises.grader.classroom.grading.record import Course, Grade, Record
 
 FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet runs text that starts with one of these
-REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to")
+REMARKS = ("problems", "undecided", "not counted", "late", "id", "notes", "similar to", "comment")
 
 
-def table(
-    records: Sequence[Record],
-    assigned: Sequence[str] = (),
-    similar: Mapping[str, Mapping[str, str]] | None = None,
-    maximum: float | None = None,
-    tasks: Sequence[int] = (),
-) -> str:
+def table(course: Course) -> str:
     """Return the class's grades as CSV text.
 
     The text has no byte order mark, so Excel would misread its accented letters.
-
-    `assigned` has the ids of the assigned exercises. The other arguments are the same as a `Course`'s fields.
     """
     written = io.StringIO()
     writer = csv.writer(written, lineterminator="\n")
-    for row in _build_rows(records, assigned, similar or {}, maximum, tasks):
-        writer.writerow(escape_formula(value) if isinstance(value, str) else value for value in row)
+    for row in _build_rows(course):
+        writer.writerow(escape_formula(value) if isinstance(value, str) else f"{value:.10g}" for value in row)
     return written.getvalue()
 
 
@@ -49,8 +41,7 @@ def build_workbook(course: Course) -> bytes:
     sheet.freeze_panes = "B2"  # the headings and the names stay in view
     sheet.column_dimensions["A"].width = 28  # characters, for the names
 
-    rows = _build_rows(course.records, course.exercises, course.similar, course.maximum, course.tasks)
-    for row_number, row in enumerate(rows, 1):
+    for row_number, row in enumerate(_build_rows(course), 1):
         for column_number, value in enumerate(row, 1):
             if not isinstance(value, str):
                 sheet.cell(row_number, column_number, value)
@@ -64,52 +55,52 @@ def build_workbook(course: Course) -> bytes:
     return written.getvalue()
 
 
-def _build_rows(
-    records: Sequence[Record],
-    assigned: Sequence[str],
-    similar: Mapping[str, Mapping[str, str]],
-    maximum: float | None,
-    tasks: Sequence[int],
-) -> Iterator[list[str | float]]:
+def _build_rows(course: Course) -> Iterator[list[str | float]]:
     """Yield the table's row of headings, and then one row for each learner.
 
-    A learner's row has the total and the possible points, the points for each exercise and for each of `tasks`,
-    and the remarks.
+    A learner's row has the computed and the possible points, the final points, the points for each exercise and
+    for each assigned task, and the remarks.
     """
-    exercise_ids = set(assigned)
-    for record in records:
+    exercise_ids = set(course.exercises)
+    for record in course.records:
         exercise_ids.update(grade.exercise for grade in record.grades)
     exercises = sorted(exercise_ids, key=build_exercise_sort_key)
 
-    task_headings = [f"task {number}" for number in tasks]
-    headings: list[str | float] = ["learner", "points", "possible", *exercises, *task_headings, *REMARKS]
-    if maximum:
-        headings.append(f"scaled to {maximum:g}")
-    yield headings
+    is_scaled = any(record.maximum != record.possible for record in course.records)
+    scaled = [f"scaled to {course.records[0].maximum:g}"] if is_scaled else []
+    task_headings = [f"task {number}" for number in course.tasks]
+    yield ["learner", "points", "possible", *scaled, "final", *exercises, *task_headings, *REMARKS]
 
-    for record in records:
+    for record in course.records:
         by_exercise = {grade.exercise: grade for grade in record.grades}
-        remarks = _collect_remarks(record, similar.get(record.label, {}))
+        remarks = _collect_remarks(record, course.similar.get(record.label, {}))
+        marks = [record.computed, record.final] if scaled else [record.final]
         row: list[str | float] = [record.learner, record.points, record.possible]
+        row += ["" if points is None else points for points in marks]
         row += [_format_points_cell(by_exercise.get(name)) for name in exercises]
         # With --tasks, only one exercise is graded.
-        row += [_format_points_cell(by_exercise.get(exercises[0]), task) for task in tasks]
+        row += [_format_points_cell(by_exercise.get(exercises[0]), task) for task in course.tasks]
         row += ["; ".join(remarks[heading]) for heading in REMARKS]
-        if maximum:
-            is_final = record.grades and not record.needs_review
-            row.append(float(format_scaled_points(record.points, record.possible, maximum)) if is_final else "")
         yield row
 
 
 def _collect_remarks(record: Record, similar: Mapping[str, str]) -> dict[str, Sequence[str]]:
     """Return a learner's remarks for each heading in `REMARKS`."""
+    problems = [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_review_flags
+    undecided = [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades]
+    notes = [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
+    if record.is_settled:
+        notes += [f"Settled: {doubt}" for doubt in record.doubts]
+    if record.not_uploaded:
+        notes.append(f"Not in the gradebook: {record.not_uploaded}")
     return {
-        "problems": [f"{grade.file}: {grade.problem}" for grade in record.problems] + record.all_review_flags,
-        "undecided": [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades],
+        "problems": problems if record.needs_review else [],
+        "undecided": undecided if record.needs_review else [],
         "not counted": [f"{file}: {why}" for file, why in record.not_graded] or record.older,
         "late": record.late,
         "id": [record.id],
-        "notes": [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note],
+        "notes": notes,
+        "comment": [record.comment],
         "similar to": [
             f"{shorten_exercise_id(exercise)}: {classmates}" for exercise, classmates in similar.items()
         ],

@@ -15,7 +15,7 @@ A `Roster` is the gradebook's file, and `roster.export` has its course system an
     is_empty          no learner has a grade in it
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
@@ -50,6 +50,7 @@ class ColumnRequest:
         maximum: What full marks are scaled to, where the file has no maximum (`--max-points`).
         title: The assignment's title, if the download has it.
         tasks: Like "tasks 1-3", if `--tasks` assigned only those.
+        filled_before: The titles of the columns that an earlier run has filled with these grades.
     """
 
     points: Mapping[str, int]
@@ -58,6 +59,7 @@ class ColumnRequest:
     maximum: float | None = None
     title: str = ""
     tasks: str = ""
+    filled_before: Collection[str] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,8 +224,9 @@ def _build_validated_column_choice(
 
     for evidence, column in zip(found, columns, strict=True):
         full_marks = sum(request.points[exercise] for exercise in column.exercises)
+        was_named = bool(request.column) or column.title in request.filled_before
         objection = find_reason_not_to_fill_column(
-            column, evidence, full_marks, was_named=bool(request.column), has_tasks=bool(request.tasks)
+            column, evidence, full_marks, was_named=was_named, has_tasks=bool(request.tasks)
         )
         if objection:
             where = f'The column "{column.title}" of {roster.path.name}'

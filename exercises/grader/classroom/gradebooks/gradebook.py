@@ -4,13 +4,17 @@
 chooses them. After grading it calls `Gradebook.fill_in_points`, with each learner's row from matching.py.
 """
 
+import html
+import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.gradebooks.columns import ColumnRequest, choose_columns
-from exercises.grader.classroom.grading.record import Record, format_scaled_points
+from exercises.grader.classroom.grading.record import Record, Scale, format_points
+from exercises.grader.classroom.owners.learners import SortedDownload
 from exercises.grader.classroom.rosters import exports
 from exercises.grader.classroom.rosters.exports import (
     EXCUSED,
@@ -23,7 +27,9 @@ from exercises.grader.classroom.rosters.roster import Roster
 from exercises.grader.classroom.rosters.roster_entry import RosterEntry
 from exercises.grader.classroom.rosters.table_cells import parse_points, read_cell
 
-FILE = "gradebook.csv"
+COMMENT_START = "Graded with jobkit: "
+COMMENT_HEADING = re.compile(r"(?i)feedback|retroalimenta")  # in Moodle's worksheet, in several languages
+NEEDS_GRADING = "needs grading"  # Blackboard's words in English
 NEEDED_HEADINGS = {"section", "integrationid", "rootaccount", "endoflineindicator"}
 """The headings that an import needs besides those that identify learners, in lower case without spaces."""
 
@@ -36,7 +42,7 @@ class FilledGradebook:
         content: The file to upload.
         rows: How many learners got points.
         replaced: A description of each earlier grade that changed, with the learner and both values.
-        left: Why a learner who handed something in got no points, by the learner's label.
+        left: Why a learner's final points aren't in it, by the learner's label.
     """
 
     content: bytes = b""
@@ -54,6 +60,7 @@ class Gradebook:
         columns: The columns that get points.
         doubt: Why the teacher has to choose the column. If set, `columns` is empty and nothing is filled in.
         notes: What the teacher should know about the other columns.
+        comment_index: Where Moodle's worksheet has its column for comments; None if there is none.
 
     Raises:
         ExerciseError: It's unclear which column is meant, or the column can't take points.
@@ -72,6 +79,13 @@ class Gradebook:
         self.columns = chosen.columns
         if chosen.to_add:
             self.columns = (self._add_column(chosen.to_add, request.maximum),)
+
+        self.comment_index = None
+        if self.system == exports.WORKSHEET:
+            matching = (index for index, text in enumerate(self._rows[0]) if COMMENT_HEADING.search(text))
+            self.comment_index = next(matching, None)
+            if self.comment_index is None:
+                self.notes += ("The worksheet has no column for comments. Turn on Moodle's Feedback comments.",)
 
     def _add_column(self, title: str, maximum: float | None) -> Column:
         """Add a column to the gradebook, and return it.
@@ -93,6 +107,14 @@ class Gradebook:
     def total(self, column: Column) -> int:
         """Return the sum of the possible points of the exercises that go into a column."""
         return sum(self._points[exercise] for exercise in column.exercises)
+
+    def list_scales(self) -> list[Scale]:
+        """Return the scale of each chosen column."""
+        scales = []
+        for column in self.columns:
+            possible = tuple(self._points[exercise] for exercise in column.exercises)
+            scales.append(Scale(column.title, column.exercises, possible, column.maximum or sum(possible)))
+        return scales
 
     def plan(self) -> Iterator[str]:
         """Yield a description of each chosen column's exercises and of how their points are scaled.
@@ -125,8 +147,21 @@ class Gradebook:
             return False
         return any(text not in NO_GRADE and not is_grade(text, self.system) for text in texts)
 
+    def flag_unknown_words(self, download: SortedDownload, entries: Mapping[str, RosterEntry]) -> None:
+        """Flag each learner whose cell holds a word that may mean something, such as "excused" in Polish."""
+        for column in self.columns:
+            cells = {label: read_cell(self._rows[entry.row], column.index) for label, entry in entries.items()}
+            counts = Counter(cells.values())
+            for label, text in cells.items():
+                is_known = text in NO_GRADE or EXCUSED.match(text) or parse_points(text) is not None
+                # Blackboard marks all new work, in the course's language.
+                is_usual = text.casefold() == NEEDS_GRADING or counts[text] > max(len(cells) / 2, 2)
+                if not is_known and not (self.system == exports.BLACKBOARD and is_usual):
+                    flag = f'The student\'s cell in "{column.title}" says "{text}", which points would replace.'
+                    download.learners[label].flags.append(flag)
+
     def fill_in_points(self, records: Sequence[Record], entries: Mapping[str, RosterEntry]) -> FilledGradebook:
-        """Return the gradebook with the learners' points filled in.
+        """Return the gradebook with the learners' final points filled in.
 
         `entries` maps each learner's label to their roster entry.
         """
@@ -135,12 +170,10 @@ class Gradebook:
 
         filled = FilledGradebook()
         for record in records:
-            if not record.grades and not record.flags:  # they handed in nothing
+            if record.needs_review or (record.final is None and not record.comment):
                 continue
             entry = entries.get(record.label)
-            if record.needs_review:
-                filled.left[record.label] = "flagged for review"
-            elif entry is None:
+            if entry is None:
                 filled.left[record.label] = "no row matches this student"
             elif entry.is_locked:
                 filled.left[record.label] = "the row is locked: its grade can't be changed in Moodle"
@@ -153,23 +186,26 @@ class Gradebook:
     def _fill_row(self, row: list[str], record: Record, filled: FilledGradebook) -> None:
         """Write a learner's points into their row, and record the changes in `filled`."""
         has_points = False
-        for column in self.columns:
-            earned = [grade.points for grade in record.grades if grade.exercise in column.exercises]
-            if not earned:
+        for column, mark in zip(self.columns, record.marks, strict=True):
+            if mark.final is None:
                 continue
             old = read_cell(row, column.index)
             if EXCUSED.match(old):
                 filled.left[record.label] = "excused"
                 continue
 
-            new = self._format_scaled_points(sum(earned), column)
-            if is_grade(old, self.system) and parse_points(old) != parse_points(new):
+            new = format_points(mark.final)
+            if "," in column.maximum_text:
+                new = new.replace(".", ",")
+            if is_grade(old, self.system) and parse_points(old) != mark.final:
                 filled.replaced.append(f'{record.label}: from {old} to {new} in "{column.title}"')
             row[column.index] = new
             has_points = True
 
         if has_points:
             filled.rows += 1
+        if self.comment_index is not None:
+            row[self.comment_index] = _add_comment(row[self.comment_index], record)
 
     def _encode_for_upload(self, rows: Sequence[list[str]]) -> bytes:
         indexes = self._list_columns_to_upload()
@@ -198,8 +234,17 @@ class Gradebook:
             included.update(index for index in indexes if index < min(assignments) or index > max(assignments))
         return [index for index in indexes if index in included]
 
-    def _format_scaled_points(self, points: int, column: Column) -> str:
-        """Scale points to a column's maximum, and format them with the decimal mark of that maximum."""
-        total = self.total(column)
-        text = format_scaled_points(points, total, column.maximum or total)
-        return text.replace(".", ",") if "," in column.maximum_text else text
+
+def _add_comment(cell: str, record: Record) -> str:
+    """Return Moodle's comment with the learner's result, behind whatever the teacher has written in Moodle.
+
+    Moodle shows the comment as HTML.
+    """
+    points = (
+        "no points" if record.final is None else f"{format_points(record.final)} of {record.maximum:g} points"
+    )
+    lines = [f"{COMMENT_START}{points}.", *record.comment.splitlines()]
+    if record.origin.feedback_path:
+        lines.append("The feedback file has your report.")
+    written_in_moodle = cell.partition(COMMENT_START)[0].removesuffix("<br>")
+    return "<br>".join(filter(None, [written_in_moodle, *(html.escape(line, quote=False) for line in lines)]))

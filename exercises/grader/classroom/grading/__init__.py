@@ -1,6 +1,6 @@
 """Grades the answers.
 
-class_run.py       collects the grades; worker_pool.py runs a process for each, inside isolation.py
+class_run.py       builds the records; worker_pool.py runs a process for each, inside isolation.py
 assigned_tasks.py  narrows an exercise to the tasks in --tasks
 single.py          that process; failure_causes.py says why an answer couldn't run
 comparison.py      asks the teacher if another of a learner's files earns more

@@ -9,7 +9,7 @@ A `Record` is saved as JSON, and `Record.read` has to open what any release save
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
-from typing import Any, Self
+from typing import Any, NamedTuple, Self
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
@@ -17,7 +17,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.migration import translate_exercise
 
-VERSION = 1  # of the JSON format
+VERSION = 2  # of the JSON format
 UNDECIDED = {Verdict.INCONCLUSIVE, Verdict.GRADER_FAULT}
 BROKEN = {Verdict.FAIL, Verdict.STOPPED}
 
@@ -59,6 +59,7 @@ class Grade:
         note: What was done to grade it, or why it doesn't load.
         flag: What the teacher has to decide about its points.
         code: The name and the text of each file that ran, the answer first. The report counts these lines.
+        digest: A hash of all that decides the grade: the files, the exercise, the seed and jobkit's version.
     """
 
     exercise: str
@@ -75,6 +76,7 @@ class Grade:
     note: str = ""
     flag: str = ""
     code: tuple[tuple[str, str], ...] = ()
+    digest: str = ""
 
     @property
     def short(self) -> str:
@@ -98,20 +100,6 @@ class Grade:
             return f"The points of skipped checks are undecided (they wait for {names}): {reason}"
         return f"{points} of {self.possible} points undecided ({names}): {reason}"
 
-    @property
-    def skipped_checks_advice(self) -> str:
-        """Advice to read the learner's code, or "" if the advice doesn't apply.
-
-        It applies if a check has failed, and the skipped checks are worth more than half of the points.
-        """
-        skipped = sum(check.points for check in self.checks if check.verdict == Verdict.SKIPPED)
-        if 2 * skipped > self.possible and any(check.verdict in BROKEN for check in self.checks):
-            return (
-                f"{skipped} points are in skipped checks. A single small bug can cause that, so read the "
-                "student's code."
-            )
-        return ""
-
     @classmethod
     def read(cls, saved: dict[str, Any]) -> Self:
         """Build a grade from its JSON form."""
@@ -119,6 +107,43 @@ class Grade:
         lines = tuple((text, tone) for text, tone in saved["report"])
         code = tuple((name, text) for name, text in saved.get("code", ()))
         return cls(**{**saved, "checks": checks, "report": lines, "code": code})
+
+
+class Scale(NamedTuple):
+    """A gradebook's column, in which the `possible` points of its exercises together count as `maximum`."""
+
+    title: str  # empty without a gradebook
+    exercises: tuple[str, ...]
+    possible: tuple[int, ...]  # for each exercise
+    maximum: float
+
+
+class Mark(NamedTuple):
+    """A learner's points on a `Scale`, before and after the teacher's adjustment.
+
+    `computed` is None if no answer was graded. `final` is None then too, and while the learner is flagged.
+    """
+
+    title: str
+    possible: int
+    maximum: float
+    computed: float | None
+    final: float | None
+
+    @property
+    def is_adjusted(self) -> bool:
+        """Whether the teacher has changed the points."""
+        return self.final not in {None, self.computed}
+
+
+class Origin(NamedTuple):
+    """What a later run needs to know about a learner's work. `Learner` explains the fields."""
+
+    email: str = ""
+    team: str = ""
+    has_roster_id: bool = False
+    feedback_path: str = ""
+    hand_ins: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +160,41 @@ class Record:
     assigned: int = 0  # the points of all exercises that were assigned
     missing: tuple[str, ...] = ()  # the ids of those that this learner didn't hand in
     unique_name: str = ""  # only where two learners share a name
-    roster_name: str = field(default="", compare=False)  # only for the pages, so it isn't saved
+    roster_name: str = ""
+    marks: tuple[Mark, ...] = ()  # one for each column of the gradebook
+    comment: str = ""  # the teacher's, for the learner
+    is_settled: bool = False  # whether the teacher's adjustment has answered the flags
+    not_uploaded: str = ""  # why the gradebook didn't get the final points
+    origin: Origin = field(default_factory=Origin)
+
+    @property
+    def has_work(self) -> bool:
+        """Whether the learner handed in any file."""
+        return bool(self.grades or self.not_graded)
+
+    @property
+    def final(self) -> float | None:
+        """The points as the gradebook gets them, or None if it gets none."""
+        return _add_up([mark.final for mark in self.marks])
+
+    @property
+    def computed(self) -> float | None:
+        """The points on the gradebook's scale before any adjustment, or None if no answer was graded."""
+        return _add_up([mark.computed for mark in self.marks])
+
+    @property
+    def maximum(self) -> float:
+        """What full marks are on the gradebook's scale."""
+        return sum(mark.maximum for mark in self.marks) or self.possible
+
+    @property
+    def adjustment(self) -> float:
+        """What the teacher has added, on the scale of `points`."""
+        adjusted = [mark for mark in self.marks if mark.is_adjusted]
+        if not adjusted:
+            return 0
+        total = sum((mark.final or 0) * mark.possible / mark.maximum for mark in self.marks)
+        return round(total - self.points, 2)
 
     @property
     def label(self) -> str:
@@ -164,7 +223,14 @@ class Record:
     @property
     def needs_review(self) -> bool:
         """Whether the teacher has to check this learner before the points go into a gradebook."""
-        return bool(self.all_review_flags or self.problems or self.undecided_grades)
+        return bool(self.doubts) and not self.is_settled
+
+    @property
+    def doubts(self) -> list[str]:
+        """Every reason for a review, even if the teacher has settled it."""
+        unfinished = [*self.problems, *self.undecided_grades]
+        reasons = [f"{grade.file}: {grade.problem or grade.undecided_message}" for grade in unfinished]
+        return self.all_review_flags + reasons
 
     @property
     def points(self) -> int:
@@ -201,6 +267,12 @@ class Record:
             "not_graded": dict(self.not_graded),
             "flags": list(self.flags),
             "missing": list(self.missing),
+            "roster_name": self.roster_name,
+            "marks": [mark._asdict() for mark in self.marks],
+            "comment": self.comment,
+            "is_settled": self.is_settled,
+            "not_uploaded": self.not_uploaded,
+            "origin": self.origin._asdict(),
         }
 
     @classmethod
@@ -211,6 +283,7 @@ class Record:
         )
         name = saved["learner"]
         label = saved.get("label", name)
+        origin = Origin(**saved.get("origin", {}))
         return cls(
             learner=name,
             grades=grades,
@@ -223,7 +296,18 @@ class Record:
             assigned=saved["possible"] if saved["possible"] != sum(grade.possible for grade in grades) else 0,
             missing=tuple(map(translate_exercise, saved.get("missing", ()))),
             unique_name=label if label != name else "",
+            roster_name=saved.get("roster_name", ""),
+            marks=tuple(Mark(**mark) for mark in saved.get("marks", ())),
+            comment=saved.get("comment", ""),
+            is_settled=saved.get("is_settled", False),
+            not_uploaded=saved.get("not_uploaded", ""),
+            origin=origin._replace(hand_ins=tuple(origin.hand_ins)),
         )
+
+
+def _add_up(points: Sequence[float | None]) -> float | None:
+    given = [number for number in points if number is not None]
+    return round(sum(given), 2) if given else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -241,12 +325,50 @@ class Course:
     similar: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     exercises: tuple[str, ...] = ()  # the ids of those that were assigned
     doubts: tuple[str, ...] = ()  # what the teacher has to decide that belongs to no learner
-    maximum: float | None = None  # what full marks are scaled to
     groups: Mapping[str, Sequence[SimilarityGroup]] = field(
         default_factory=dict
     )  # of similar answers, by exercise
     tasks: tuple[int, ...] = ()  # the numbers from --tasks
     not_compared: Mapping[str, Sequence[str]] = field(default_factory=dict)  # learners' labels, by exercise
+    assignment: str = ""  # like "your_own_queue tasks 1-3", with --tasks
+    layout: str = ""  # the course system of the class's download
+    title: str = ""  # the assignment's, if that download has it
+    ownerless: Mapping[str, Sequence[str]] = field(default_factory=dict)  # doubts about files, by download
+
+    def as_json(self) -> dict[str, Any]:
+        """Return what grades.json holds."""
+        return {
+            "version": VERSION,
+            "seed": self.seed,
+            "learners": [record.as_json() for record in self.records],
+            "similar": self.similar,
+            "doubts": self.doubts,
+            "exercises": self.exercises,
+            "assignment": self.assignment,
+            "layout": self.layout,
+            "title": self.title,
+            "ownerless": self.ownerless,
+        }
+
+    @classmethod
+    def read(cls, saved: dict[str, Any]) -> Self:
+        """Build what a later run needs from the JSON form. Raise `ValueError` for a newer version."""
+        if saved["version"] > VERSION:
+            raise ValueError(saved["version"])
+        records = tuple(map(Record.read, saved["learners"]))
+        # Version 1 has the exercises only in the records.
+        exercises = dict.fromkeys(saved.get("exercises", ()))
+        for record in records:
+            exercises |= dict.fromkeys([*(grade.exercise for grade in record.grades), *record.missing])
+        return cls(
+            records,
+            seed=saved["seed"],
+            exercises=tuple(exercises),
+            assignment=translate_leading_exercise(saved.get("assignment", "")),
+            layout=saved.get("layout", ""),
+            title=saved.get("title", ""),
+            ownerless=saved.get("ownerless", {}),
+        )
 
 
 def translate_leading_exercise(stored: str) -> str:
@@ -255,13 +377,13 @@ def translate_leading_exercise(stored: str) -> str:
     return translate_exercise(exercise) + space + rest
 
 
-def format_scaled_points(points: int, possible: int, maximum: float) -> str:
-    """Scale points out of `possible` to points out of `maximum`, as text with up to two decimals.
+def format_points(points: float | None) -> str:
+    """Format points with up to two decimals.
 
-    >>> format_scaled_points(16, 27, 10), format_scaled_points(27, 27, 100)
-    ('5.93', '100')
+    >>> format_points(160 / 27), format_points(100.0), format_points(None)
+    ('5.93', '100', '')
     """
-    return f"{points * maximum / possible:.2f}".rstrip("0").rstrip(".")
+    return "" if points is None else f"{points:.2f}".rstrip("0").rstrip(".")
 
 
 def build_error_grade(exercise: Exercise, file: str, problem: str) -> Grade:

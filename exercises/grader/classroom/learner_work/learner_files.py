@@ -56,6 +56,7 @@ def add_learner(
     """
     first = uploads[0]
     learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
+    learner.feedback_path = max(uploads, key=lambda upload: upload.order).feedback_path
     label = download.add(learner, has_namesake=has_namesake)
 
     # Every file starts as not graded. Those that get used are taken off that list below.

@@ -49,7 +49,10 @@ def read_brightspace_uploads(listing: DownloadListing) -> Iterator[Upload]:
     is_format_known = valid_day_first != valid_month_first
 
     for path, match, own_path in hits:
-        upload = Upload(path, match["name"], match["id"], own_path, assignment=match["assignment"])
+        feedback = f"{match.string[: match.end('at')]}/feedback.html"  # in the attempt's folder
+        upload = Upload(
+            path, match["name"], match["id"], own_path, assignment=match["assignment"], feedback_path=feedback
+        )
         own_dates = dates_by_learner[upload.id]
         times = _parse_timestamps(own_dates, is_day_first=is_day_first)
         other_times = times if is_format_known else _parse_timestamps(own_dates, is_day_first=False)

@@ -4,7 +4,8 @@ submissions.py calls `recognize_layout`, which tries each of `READERS`. A reader
 file whose path fits its system's naming. To support another system, add a reader there. Brightspace and
 Gradescope have modules of their own, and files that no system named go to plain_layout.py.
 
-Sources: Canvas, lib/content_zipper.rb; Moodle, mod/assign/classes/downloader.php. Blackboard, Brightspace and
+Sources: Canvas, lib/content_zipper.rb and app/models/abstract_assignment.rb; Moodle, mod/assign/classes/
+downloader.php and mod/assign/feedback/file/importziplib.php. Blackboard, Brightspace and
 Gradescope are closed, so their readers follow what open tools for their downloads expect.
 """
 
@@ -83,7 +84,18 @@ def read_canvas_uploads(listing: DownloadListing) -> Iterator[Upload]:
     for path, match, own_path in hits:
         name = match["name"] or match["id"]
         number = int(match["number"] or 0)
-        yield Upload(path, name, match["id"], own_path, is_late=bool(match["late"]), number=number)
+        # Canvas finds the student by the two numbers. It shows the report under the name of the student's own
+        # file, so the report is plain text.
+        feedback = f"{match.string[: match.end('number')]}_feedback.txt" if number else ""
+        yield Upload(
+            path,
+            name,
+            match["id"],
+            own_path,
+            is_late=bool(match["late"]),
+            number=number,
+            feedback_path=feedback,
+        )
 
 
 MOODLE_NAME = re.compile(r"(?i)(?P<name>.+?)_(?P<id>\d+)_assignsubmission_[a-z]+(?:_(?P<file>.*)|\.zip)?")
@@ -95,7 +107,9 @@ def read_moodle_uploads(listing: DownloadListing) -> Iterator[Upload]:
     An example is `Ada Quill_101_assignsubmission_file/newest_wins.py`.
     """
     for path, match, own_path in find_matching_files(listing, MOODLE_NAME):
-        yield Upload(path, match["name"], match["id"], own_path)
+        # Moodle splits the name at underscores, and takes the second piece as the id.
+        feedback = f"{match['name'].replace('_', ' ')}_{match['id']}_assignsubmission_file_feedback.html"
+        yield Upload(path, match["name"], match["id"], own_path, feedback_path=feedback)
 
 
 BLACKBOARD_NAME = re.compile(

@@ -81,6 +81,11 @@ class Learner:
         team: The name of the team that handed in their work; empty if they handed it in themselves.
         is_missing: Whether the learner is on the roster but not in the download.
         roster_name: Their name on the roster; empty if they aren't matched with one.
+        roster_ids: Their ids and logins on the roster.
+        has_roster_id: Whether `id` is the roster's.
+        feedback_path: Where their report belongs in a zip file for the course system; empty if nowhere.
+        hand_ins: A hash of their files in each download that was graded, the one that counts last.
+        is_kept: Whether all their results are from an earlier run.
     """
 
     name: str
@@ -93,6 +98,11 @@ class Learner:
     is_missing: bool = False
     team: str = ""
     roster_name: str = ""
+    roster_ids: tuple[str, ...] = ()
+    has_roster_id: bool = False
+    feedback_path: str = ""
+    hand_ins: tuple[str, ...] = ()
+    is_kept: bool = False
 
 
 @dataclass(slots=True)
@@ -133,6 +143,11 @@ class SortedDownload:
         for label, learner in self.learners.items():
             flags += [f"{label}: {flag}" for flag in learner.flags]
         return flags
+
+    @property
+    def kept(self) -> list[str]:
+        """The labels of the learners whose work an earlier run graded, and this run doesn't."""
+        return [label for label, learner in self.learners.items() if learner.is_kept and not learner.is_missing]
 
     def add(self, learner: Learner, *, has_namesake: bool = False) -> str:
         """Add a learner, and return their unique label.

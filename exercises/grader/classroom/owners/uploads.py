@@ -29,6 +29,7 @@ class Upload:
         home: The learner's folder that it's in.
         is_receipt: Whether the course system wrote it.
         assignment: The title or number of the assignment that it was handed in for, if its name has that.
+        feedback_path: The name under which the course system takes back a report; empty if it takes none.
     """
 
     path: PurePosixPath
@@ -45,6 +46,7 @@ class Upload:
     home: tuple[str, ...] = ()
     is_receipt: bool = False
     assignment: str = ""
+    feedback_path: str = ""
 
     @property
     def order(self) -> tuple[float, int]:

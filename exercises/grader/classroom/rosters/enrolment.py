@@ -60,19 +60,25 @@ def flag_unmatched_learners(
 
 
 def apply_roster_matches(download: SortedDownload, matches: RosterMatches) -> None:
-    """Copy names, ids and lateness from the roster to the learners, and add those who handed in nothing."""
-    handed_in: dict[str, list[str]] = {}
-    for submission in download.submissions:
-        handed_in.setdefault(submission.learner, []).append(shorten_exercise_id(submission.exercise))
-
+    """Copy names and ids from the roster to the learners, and add those who handed in nothing."""
     for label, entry in matches.entries.items():
         learner = download.learners[label]
+        learner.has_roster_id = not learner.id
         learner.id = learner.id or entry.id
         learner.roster_name = entry.name if entry.has_name else ""
-        if entry.is_late and not learner.late:
-            learner.late = handed_in.get(label, [])  # the roster doesn't say which exercise, so all are late
+        learner.roster_ids = (*entry.ids, *entry.logins)
     for entry in matches.missing:
-        download.add(Learner(entry.name, entry.id, is_missing=True))
+        download.add(Learner(entry.name, entry.id, is_missing=True, roster_ids=(*entry.ids, *entry.logins)))
+
+
+def copy_lateness(download: SortedDownload, matches: RosterMatches) -> None:
+    """Mark the work that Moodle's worksheet shows as late. It doesn't say which exercise, so all are."""
+    on_time = {label for label, learner in download.learners.items() if not learner.late}
+    for submission in download.submissions:
+        entry = matches.entries.get(submission.learner)
+        if entry and entry.late_by and submission.learner in on_time:
+            exercise = shorten_exercise_id(submission.exercise)
+            download.learners[submission.learner].late.append(f"{exercise} by {entry.late_by}")
 
 
 def flag_missing_submissions(

@@ -8,11 +8,12 @@ that with the result.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from itertools import chain
 
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
+from exercises.grader.classroom.owners.layouts import PLAIN
 from exercises.grader.classroom.owners.learners import Learner, SortedDownload
 from exercises.grader.classroom.rosters import name_keys as keys
 from exercises.grader.classroom.rosters.match_check import MatchCheck
@@ -68,6 +69,20 @@ def match_learners(found: SortedDownload, roster: Roster) -> RosterMatches:
     possibly_present = _find_possible_submitters(matches.unclear)
     matches.missing = [entry for entry in unmatched if entry not in possibly_present]
     return matches
+
+
+def match_missing_learners(
+    found: SortedDownload, roster: Roster, matches: RosterMatches
+) -> dict[str, RosterEntry]:
+    """Return the entry of each learner who handed in nothing, by label. They may be from another roster."""
+    missing = {
+        label: replace(learner, is_missing=False)
+        for label, learner in found.learners.items()
+        if learner.is_missing
+    }
+    return match_learners(
+        SortedDownload(PLAIN, missing), replace(roster, entries=tuple(matches.missing))
+    ).entries
 
 
 def _match_by_rules(download: SortedDownload, roster: Roster) -> RosterMatches:

@@ -30,7 +30,7 @@ class RosterEntry:
         name: Their name as the roster spells it.
         ids: Student numbers and the like; in Canvas's and Moodle's files the system's own id comes first.
         logins: Usernames and email addresses.
-        is_late: Whether Moodle's status shows a late submission.
+        late_by: How late Moodle's status says that the submission was, like "2 days 3 hours".
         groups: The teams that they may be in.
         status: What Moodle's worksheet says of their submission, in any language.
         has_submitted: Whether that worksheet shows a submission.
@@ -42,7 +42,7 @@ class RosterEntry:
     name: str
     ids: tuple[str, ...] = ()
     logins: tuple[str, ...] = ()
-    is_late: bool = False
+    late_by: str = ""
     groups: tuple[str, ...] = ()
     status: str = ""
     has_submitted: bool = False

@@ -117,11 +117,12 @@ def _add_submission_status(entry: RosterEntry, table: Table, fields: Fields, gra
         if text == "-" or re.search(r"\b20\d\d\b", text)
     ]
     has_submission_date = bool(dates) and dates[0] != "-"
+    late = re.search(r" - (\d[^-]*) late\b", status)  # "Submitted for grading - 2 hours late"
 
     return replace(
         entry,
         is_locked=bool(MOODLES_NO.fullmatch(read_cell(row, lock_index))),
-        is_late=bool(re.search(r" - .*\d.* late\b", status)),  # "Submitted for grading - 2 hours late"
+        late_by=late[1] if late else "",
         groups=entry.groups or groups,
         status=re.sub(" - .*", "", status),  # "Submitted for grading"
         has_submitted=status.startswith("Submitted") or has_submission_date,

@@ -39,6 +39,7 @@ class Table:
     newline: str = "\r\n"
     quotes_all: bool = False
     is_from_workbook: bool = False
+    bad_quote_row: int = 0
 
     @property
     def has_decimal_dots(self) -> bool:
@@ -54,10 +55,11 @@ class Table:
         return text.getvalue().encode(self.encoding)
 
 
-def read_candidate_tables(path: Path) -> list[Table]:
+def read_candidate_tables(path: Path, *, strict: bool = False) -> list[Table]:
     """Return each possible reading of a file as a table.
 
-    A text file gives one table for each separator, and a workbook gives one for each sheet.
+    A text file gives one table for each separator, and a workbook gives one for each sheet. With `strict`, a
+    table ends before a row with a quote that isn't closed, and its `bad_quote_row` has that row's number.
 
     Raises:
         ExerciseError: The file is too large, isn't a table, or is in another encoding.
@@ -89,11 +91,15 @@ def read_candidate_tables(path: Path) -> list[Table]:
     for separator in separators:
         # In a hand-typed `1, "Quill, Ada"` the quotes count only if the space is skipped. Elsewhere it stays.
         has_gaps = f'{separator} "' in text
+        lines = io.StringIO(text, newline="")
+        rows: list[list[str]] = []
         try:
-            rows = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=has_gaps)
-            tables.append(Table(list(rows), separator, encoding, newline))
+            rows.extend(csv.reader(lines, delimiter=separator, skipinitialspace=has_gaps, strict=strict))
+            tables.append(Table(rows, separator, encoding, newline))
         except csv.Error as error:
             problem = error
+            if strict:
+                tables.append(Table(rows, separator, bad_quote_row=len(rows) + 1))
     if not tables:
         raise ExerciseError(f"{path} can't be read as CSV: {problem}. {HOW_TO_SAVE}")
     return tables

@@ -1,0 +1,50 @@
+"""Turns each learner's grades and the teacher's adjustments into the points that every file shows."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from exercises.grader.classroom.grading.record import Mark, Record, Scale
+from exercises.grader.classroom.results.adjustments import ADJUSTMENTS, Adjustment, Adjustments
+
+NOTHING_TO_CHANGE = f"{ADJUSTMENTS} has a change, but there are no points to change. Give the points instead."
+
+
+def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments) -> Record:
+    """Return a record with its mark for each of the gradebook's columns.
+
+    An adjustment settles the learner's flags, unless that would count an ungraded answer as 0 points.
+    """
+    own = [adjustments.get((record.label, scale)) for scale in scales]
+    marks = [_build_mark(record, scale, adjustment) for scale, adjustment in zip(scales, own, strict=True)]
+
+    flags = [flag for flag in record.flags if flag != NOTHING_TO_CHANGE]
+    is_settled = any(own) and any(mark.final is not None for mark in marks)
+    for scale, mark, adjustment in zip(scales, marks, own, strict=True):
+        if mark.final is None and any(grade.exercise in scale.exercises for grade in record.problems):
+            is_settled = False
+        elif mark.final is None and adjustment and adjustment.change is not None:
+            flags.append(NOTHING_TO_CHANGE)
+            is_settled = False
+
+    comment = "\n".join(adjustment.comment for adjustment in own if adjustment and adjustment.comment)
+    record = replace(record, flags=tuple(dict.fromkeys(flags)), comment=comment, is_settled=is_settled)
+    if record.needs_review:
+        marks = [mark._replace(final=None) for mark in marks]
+    return replace(record, marks=tuple(marks))
+
+
+def _build_mark(record: Record, scale: Scale, adjustment: Adjustment | None) -> Mark:
+    grades = [grade for grade in record.grades if grade.exercise in scale.exercises]
+    # A kept grade can be from before the exercise's points changed, and then keeps its share.
+    possible_by_exercise = dict(zip(scale.exercises, scale.possible, strict=True))
+    possible = sum((possible_by_exercise | {grade.exercise: grade.possible for grade in grades}).values())
+    computed = None
+    if grades and not any(grade.problem for grade in grades):
+        computed = round(sum(grade.points for grade in grades) * scale.maximum / possible, 2)
+
+    final = computed
+    if adjustment and adjustment.points is not None:
+        final = round(adjustment.points, 2)
+    elif adjustment and adjustment.change is not None and computed is not None:
+        final = round(min(max(computed + adjustment.change, 0), scale.maximum), 2)
+    return Mark(scale.title, possible, scale.maximum, computed, final)

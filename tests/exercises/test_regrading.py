@@ -1,0 +1,219 @@
+"""The results folder stays whole through reruns and appeals, and keeps what the teacher has edited."""
+
+import json
+import shutil
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from tests.exercises.classes import RIGHT, WRONG, jobkit, packed, table_in
+from tests.exercises.weeks import (
+    ANSWERS,
+    FILE_NAMES,
+    RESULTS,
+    adjust,
+    edit,
+    grade,
+    read_feedback,
+    read_folder,
+    read_gradebook,
+    regrade,
+    set_up_week,
+)
+from tests.small_exercise import EXERCISE
+from tests.stored.samples import KEPT
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture
+def graded(small_exercise):
+    set_up_week()
+    assert grade().exit_code == 0
+    assert read_gradebook() == ["24", "22", "24", ""]
+
+
+@pytest.mark.parametrize("system", FILE_NAMES)
+def test_an_appeal_changes_one_student_and_outlasts_the_class_download(system):
+    set_up_week(system)
+    assert grade().exit_code == 0
+    before = read_folder()
+
+    appeal = regrade("Piet Malk", RIGHT + "APPEAL = 1\n")
+    assert (appeal.exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
+    assert "has 12 of the checks' 12 points, and had 11." in appeal.output
+    after = read_folder()
+    assert after.keys() == before.keys()
+    changed = {
+        path.stem.lower() for path in after if after[path] != before[path] and path.parent.name == "learners"
+    }
+    assert changed in [{"malkpiet"}, {"piet malk"}, {"u102"}]
+
+    again = grade()
+    assert (again.exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
+    assert "this download has nothing newer: 1 student" in again.output
+    assert sorted(row["final"] for row in table_in(RESULTS / "grades.csv")) == ["", "24", "24", "24"]
+
+
+@pytest.mark.usefixtures("graded")
+@pytest.mark.parametrize(
+    "name", ["malkpiet_102_9555_ex60_tokens.py", "malkrenamed_102_9555_ex60_tokens.py", "piet/ex60_tokens.py"]
+)
+def test_an_appeal_can_come_as_a_download_or_a_folder(name):
+    Path("appeal.zip").write_bytes(packed({name: RIGHT}))
+    assert (grade("appeal.zip").exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
+    assert len(table_in(RESULTS / "grades.csv")) == 4
+    assert len(read_feedback()) == 3
+
+
+@pytest.mark.usefixtures("graded")
+def test_naming_the_student_brings_back_an_earlier_file():
+    for text, points in (RIGHT, "24"), (WRONG, "22"), (RIGHT, "24"):
+        regrade("102", text)
+        assert read_gradebook()[1] == points
+
+
+@pytest.mark.usefixtures("graded")
+def test_a_student_who_handed_in_nothing_can_hand_in_later():
+    late = regrade("Runa Dorr", WRONG)
+    assert (late.exit_code, read_gradebook()) == (0, ["24", "22", "24", "22"])
+    assert "Not in feedback.zip: Runa Dorr: no file of theirs came through Canvas" in late.output
+    assert (grade().exit_code, read_gradebook()) == (0, ["24", "22", "24", "22"])
+
+
+def test_an_appeal_settles_a_file_that_was_not_graded_and_keeps_its_lateness():
+    set_up_week("Moodle", ANSWERS | {(102, "Piet", "Malk"): "def broken(:"})
+    edit(
+        "export.csv",
+        "u102@example.edu,Submitted for grading",
+        "u102@example.edu,Submitted - 2 days 3 hours late",
+    )
+    assert (grade().exit_code, read_gradebook()[1]) == (1, "")
+    assert regrade("Piet Malk", RIGHT).exit_code == 0
+    assert (grade().exit_code, read_gradebook()[1]) == (0, "24")
+    assert [row["late"] for row in table_in(RESULTS / "grades.csv")] == ["", "ex60 by 2 days 3 hours", "", ""]
+
+
+def test_an_appeal_about_one_exercise_keeps_the_others():
+    Path("class.zip").write_bytes(packed({"ada/ex60_tokens.py": WRONG, "ada/newest_wins.py": "def broken(:"}))
+    assert jobkit("grade", "class.zip", "--out", RESULTS).exit_code == 1
+    Path("appeal.zip").write_bytes(packed({"ada/ex60_tokens.py": RIGHT}))
+    assert jobkit("grade", "appeal.zip", "--out", RESULTS).exit_code == 1
+    [row] = table_in(RESULTS / "grades.csv")
+    assert (row["ex60_tokens"], row["newest_wins"], row["final"]) == ("12", "0", "")
+
+
+@pytest.mark.usefixtures("graded")
+def test_a_copy_that_comes_in_an_appeal_is_compared_with_the_class():
+    assert "Similar: ex60: malkpiet, teskzoë, vennorla" in regrade("Piet Malk", RIGHT).output
+
+
+@pytest.mark.usefixtures("graded")
+@pytest.mark.parametrize(
+    ("words", "says"),
+    [
+        (["--only", "ex60"], "Pass --gradebook again."),
+        (["--gradebook", "export.csv", "--only", "ex60", "--only", "newest_wins"], "graded with --only ex60."),
+        (["--gradebook", "other.csv"], "The earlier points are out of 24, and these would be out of 30."),
+        (["--gradebook", "export.csv", "--learner", "Pete Malk"], 'Did you mean "Malk, Piet"?'),
+    ],
+)
+def test_a_regrade_that_would_change_the_others_changes_nothing(words, says):
+    Path("appeal.zip").write_bytes(packed({"Piet Malk/ex60_tokens.py": RIGHT}))
+    edit(shutil.copy("export.csv", "other.csv"), ",24", ",30")
+    before = read_folder()
+    refused = jobkit("grade", "appeal.zip", "--out", RESULTS, *words)
+    assert (refused.exit_code, says in refused.output) == (2, True), refused.output
+    assert read_folder() == before
+
+
+@pytest.mark.usefixtures("graded")
+def test_an_edited_file_is_moved_aside_and_named():
+    edit(RESULTS / "gradebook.csv", "Queues,22", "Queues,7")
+    (RESULTS / "my notes.txt").write_text("mine")
+    edited = (RESULTS / "gradebook.csv").read_bytes()
+
+    said = grade()
+    assert (said.exit_code, str(RESULTS / "edited-1" / "gradebook.csv") in said.stderr) == (1, True)
+    assert [path.read_bytes() for path in RESULTS.glob("edited-*/**/*")] == [edited]
+    assert (grade().exit_code, read_gradebook()[1]) == (0, "22")
+    assert (RESULTS / "my notes.txt").read_text() == "mine"
+
+
+@pytest.mark.usefixtures("graded")
+def test_no_file_is_left_with_outdated_points():
+    grade("week1.zip", "--format", "csv")
+    assert {path.suffix for path in read_folder()} == {".csv", ".json", ".xlsx"}
+    assert not list(RESULTS.glob("gradescope/*/*"))
+
+
+@pytest.mark.usefixtures("graded")
+def test_a_failed_write_leaves_the_earlier_results(monkeypatch):
+    adjust(["Orla Venn", "3", "", ""])
+    before = read_folder()
+    write_bytes = Path.write_bytes
+
+    def fill_the_disk(path, content):
+        if path.name == "junit.xml" or path.name == "class.html":
+            raise OSError(28, "No space left on device")
+        return write_bytes(path, content)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "write_bytes", fill_the_disk)
+        assert grade().exit_code == 2
+    assert read_folder() == before
+    assert (grade().exit_code, read_gradebook()[0]) == (0, "3")
+
+
+@pytest.mark.usefixtures("graded")
+def test_ctrl_c_in_a_regrade_keeps_the_earlier_points(monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(WorkerPool, "grade", interrupt)
+    assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (130, ["24", "22", "24", ""])
+
+
+def test_a_rerun_grades_again_only_if_the_seed_or_the_exercise_has_changed():
+    exercise = shutil.copytree(EXERCISE.folder, Path("mine", EXERCISE.folder.name))
+    set_up_week()
+
+    def is_reused(*options):
+        return "Unchanged since the last run: 3" in grade("week1.zip", "--exercises", "mine", *options).output
+
+    assert [is_reused("--seed", 7), is_reused(), is_reused("--seed", 8)] == [False, True, False]
+    edit(exercise / "exercise.toml", "\n", "\n# Edited.\n")
+    assert not is_reused()
+
+
+@pytest.mark.usefixtures("graded")
+@pytest.mark.parametrize("text", ["{", '{"version": 99, "seed": 1, "learners": []}'])
+def test_results_that_cannot_be_read_are_left_alone(text):
+    (RESULTS / "grades.json").write_text(text)
+    assert "is damaged, or from a newer jobkit" in grade().output
+    assert (RESULTS / "grades.json").read_text() == text
+
+
+def test_the_results_of_0_12_0_take_an_appeal_and_keep_their_files():
+    with tarfile.open(KEPT / "2553f9fd" / "class_results.tar.gz") as archive:
+        stored = {file.name: archive.extractfile(file).read() for file in archive if file.isfile()}
+    for name, content in stored.items():
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_bytes(content)
+    seed = json.loads(stored["results/grades.json"])["seed"]
+    Path("appeal").mkdir()
+    Path("appeal/your_own_queue.py").write_bytes(stored["week1/vennorla_101_9001_ex18_your_own_queue.py"])
+
+    options = ["--only", "your_own_queue", "--tasks", "1", "--gradebook", "export.csv", "--out", RESULTS]
+    said = jobkit("grade", "appeal", "--learner", "Piet Malk", *options)
+    assert "moved aside" in said.stderr
+    assert read_gradebook() == ["10", "10", "10", ""]
+    assert json.loads((RESULTS / "grades.json").read_bytes())["seed"] == seed
+    assert set(stored.values()) <= {path.read_bytes() for path in Path().rglob("*") if path.is_file()}
