@@ -35,7 +35,6 @@ from exercises.grader.classroom.api import (
     write_results,
 )
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
-from exercises.grader.lines import Line
 from exercises.grader.running import MAX_SEED, count_usable_processors
 from exercises.system.files import make_private_folder
 from webui.cli import class_report
@@ -243,15 +242,15 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
     course = run.build_course()
     records = [add_marks(record, plan.scales, plan.adjustments) for record in course.records]
     files = {ADJUSTMENTS: build_blank_adjustments(plan.download.learners, plan.scales)}
-    uploads: list[Line] = []
+    uploads = []
     if plan.gradebook:
         book, entries = plan.gradebook
         filled = book.fill_in_points(records, entries)
         records = [replace(record, not_uploaded=filled.left.get(record.label, "")) for record in records]
         files[GRADEBOOK] = filled.content
-        uploads += class_report.describe_gradebook(
-            filled, records, plan.folder / GRADEBOOK, len(book.roster.entries)
-        )
+        uploads = [
+            *class_report.describe_gradebook(filled, records, plan.folder / GRADEBOOK, len(book.roster.entries))
+        ]
     course = replace(
         course,
         records=tuple(records),
