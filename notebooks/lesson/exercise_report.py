@@ -194,7 +194,11 @@ def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: P
     step = _build_next_step_message(done, progress)
     parts = [render_listing(notes, feedback.lines)]
     plain_text = notes + join_report_lines(feedback.lines)
-    if done.id != OWN_QUEUE:  # that exercise's report ends with a single next step
+    if done.id == OWN_QUEUE:  # that exercise's report ends with a single next step
+        if progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
+            link = _build_lesson_link(idea_for_task(1, PART_TWO))
+            step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
+    elif not done.is_handout:
         parts.append(
             _render_collapsible(
                 "Compare your code with the kit's solution",
@@ -202,9 +206,6 @@ def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: P
             )
         )
         plain_text += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
-    elif progress.is_at_last_step() and not any(line.tone == "link" for line in feedback.lines):  # no board
-        link = _build_lesson_link(idea_for_task(1, PART_TWO))
-        step = Shown(f"Continue to part two: {link.html}", f"Continue to part two: {link.text}")
     html = render_scroll_into_view() + card([*parts, tag("div", raw=step.html)], right=True)
     return CheckReport(html, plain_text + step.text)
 

@@ -199,6 +199,20 @@ def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):
     assert "ex51" in shell.run(grade)
 
 
+def test_an_exercise_of_ones_own_is_handed_out_without_its_solution(shell):
+    manual = page("docs/own-exercises.md")
+    shell.run(printed(manual, "jobkit new-exercise").splitlines()[0])
+    solution = (shell.folder / "my_exercises/ex51_rate_limit/solution.py").read_text()
+    shell.run(printed(manual, "mkdir -p handout"))
+    handed_out = "".join(path.read_text() for path in shell.folder.glob("handout/*/*"))
+    assert [line for line in solution.splitlines() if "self._" in line and line.strip() in handed_out] == []
+
+    start, check = printed(manual, "jobkit start").splitlines()
+    shell.run(start)
+    (shell.folder / "answers/ex51_rate_limit.py").write_text(solution)
+    assert "4 of 4 points" in shell.run(check)
+
+
 @pytest.mark.long
 def test_the_site_is_written(shell):
     """The teachers' line for a static site, which runs every lesson."""

@@ -20,6 +20,7 @@ RUN_BY = {
     "docs/for-teachers.md": {"--dry-run": COMMANDS},
     "docs/own-exercises.md": {
         "jobkit new-exercise": COMMANDS,
+        "handout": COMMANDS,
         "splits_evenly": "tests/exercises/test_own_exercises.py",
     },
     "docs/reference/hosting.md": {"jobkit site": COMMANDS, "jpserver_extensions": "tests/browser/lab.py"},

@@ -315,7 +315,7 @@ def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iter
         return
     if checked.exercise.id == PART_TWO and not IN_BROWSER:
         yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build your_queue_grows")
-    if commands:
+    if commands and not checked.exercise.is_handout:
         yield Line(
             f"Compare your code with the kit's solution: {jobkit()} solution {checked.exercise.as_argument}"
         )

@@ -29,7 +29,7 @@ def new_exercise_(name: str) -> None:
         )
     exercise = create_exercise(name, root)
     say(f"{exercise.folder} contains a small example. Edit these files:")
-    say("  task.md, starter.py        what students get")
+    say("  task.md, starter.py        what students read and edit")
     say("  solution.py                a correct solution")
     say("  checks.py, exercise.toml   the class, and the scripts that check it")
     say("  mutants.toml               mistakes that the checks must catch, with hints")

@@ -37,6 +37,8 @@ def solution(context: click.Context, name: str | None, other: int | None) -> Non
     Without NAME, it's the solution to the exercise that you worked on last.
     """
     exercise = find_named_or_last_exercise(name)
+    if exercise.is_handout:
+        raise ExerciseError(f"{exercise.short} was handed out without its solution. Ask your teacher for it.")
     progress = Progress.read(find_relative_work_folder())
     state = progress.exercises.get(exercise.id, ExerciseProgress())
     warn(progress.warning)

@@ -63,8 +63,9 @@ def find_borrowed_code(exercise: Exercise, source: str, *, is_learners: bool = T
             text = lines[found.line - 1].strip() if found.line <= len(lines) else ""
             return Objection(reason, SourceLine(found.line, "", text))
 
-    kits_answers = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
-    if is_learners and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
+    if is_learners and is_copy(
+        source, (path.read_text(encoding="utf-8") for path in exercise.list_solutions())
+    ):
         return Objection(COPIED)
     if is_kit_queue_for_part_one(exercise, source):
         return Objection(

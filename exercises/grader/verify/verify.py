@@ -54,6 +54,8 @@ def verify_exercise(
             with that file. Nothing is written if there is any other problem.
         quick: Whether to save time by skipping most checks that a known mistake passes. `write` overrides it.
     """
+    if exercise.is_handout:
+        return [f"{exercise.id}: solution.py is missing. Only the teacher's complete folder can be verified."]
     if exercise.server and (problem := postgres_server.describe_server_problem()):
         return [f"{exercise.id}: {problem}"]
     found: list[str] = []
@@ -85,7 +87,7 @@ def _list_starter_problems(exercise: Exercise) -> Iterator[str]:
 
 
 def _list_solution_problems(exercise: Exercise) -> Iterator[str]:
-    paths = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
+    paths = exercise.list_solutions()
     results = grade_answers(exercise, [path.read_text(encoding="utf-8") for path in paths])
     for path, result in zip(paths, results, strict=True):
         for check in result.checks:

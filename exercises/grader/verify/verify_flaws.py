@@ -87,7 +87,7 @@ def _list_missed_bug_problems(exercise: Exercise, queues: Subjects, usable: list
 
     Also report a bug if tests with a known mistake catch only some of its variants.
     """
-    for path in [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]:
+    for path in exercise.list_solutions():
         caught, problems = _list_caught_flaws(exercise, path.read_text(encoding="utf-8"), usable)
         yield from problems
         yield from (f"{path.name} does not catch {flaw.id}" for flaw in usable if flaw.id not in caught)
