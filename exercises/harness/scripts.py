@@ -24,7 +24,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.case import Broken, Case
-from exercises.grader.judging.catalogue import SETTINGS, describe_unknown_keys, read_check_tables
+from exercises.grader.judging.catalogue import SETTINGS, read_check_tables
 from exercises.grader.judging.check import Check, Story, check
 from exercises.harness.random_scripts import shortest
 from exercises.harness.script_syntax import Step, steps_of, type_hints_in
@@ -61,17 +61,16 @@ def checks(folder: Path, make: Make, *code: Story, all_can_go: bool = False) -> 
     for task, tables in read_check_tables(folder).items():
         for name, table in tables.items():
             where = f"{folder.name}: {SETTINGS}: [{task}.{name}]"
-            if isinstance(table.get("points"), str):
-                raise BadExerciseError(f"{where}: `points` must be a number without quotes")
             if "story" in table:
                 steps = list(steps_of(table["story"], type_hints))
+                if any(step.method == "begin" and "gives" in step.named for step in steps):
+                    raise BadExerciseError(f"{where}: `begin` only creates an object, so it can't have a `->`")
                 run = _build_script_runner(make, steps, all_can_go=all_can_go)
             elif name in functions:
                 run = functions[name]
             else:
                 raise BadExerciseError(
                     f"{where} has no `story`, and checks.py doesn't pass a function called {name} to `checks`"
-                    + describe_unknown_keys({name: table})
                 )
             found.append(_build_check(name, task, table, run))
     return tuple(found)

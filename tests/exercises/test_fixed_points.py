@@ -43,7 +43,7 @@ def test_the_named_checks_get_their_points_and_the_others_get_none(tmp_path):
         ("{}", "task 1 is worth 4 points, but its checks add up to 0"),
         ("{ ends_in_time = 4 }", "task 1 has 'ends_in_time' in `earns`, but that isn't the name of one of its"),
         ("{ ends_on_time = 4 }", "refusals_are_free is worth 0 points, so an answer could fail it"),
-        ('{ ends_on_time = "4" }', "in task 1, `earns` must give each check in it a whole number"),
+        ('{ ends_on_time = "4" }', "task 1: `earns` must be a table with a whole number"),
         ("{ ends_on_time = 5, refusals_are_free = -1 }", "whole number of points, at least 1"),
         ("{ ends_on_time = 3, refusals_are_free = true }", "whole number of points, at least 1"),
         ('["ends_on_time"]', "whole number of points, at least 1"),

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import zipfile
 from codecs import BOM_UTF8
-from dataclasses import replace
+from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
@@ -16,8 +16,10 @@ import pytest
 from exercises import OWN_EXERCISES
 from exercises.grader import UnknownExerciseError
 from exercises.grader.judging import runner
-from exercises.grader.judging.catalogue import BadExerciseError, find, load
+from exercises.grader.judging.catalogue import BadExerciseError, Task, find, load
 from exercises.grader.judging.check import check
+from exercises.grader.judging.toml_keys import LIMITS_KEYS, TASK_KEYS
+from exercises.grader.process.answer_process import Limits
 from exercises.grader.progress.outlook import after_pass
 from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
@@ -319,20 +321,26 @@ def settings(own, tmp_path, monkeypatch):
     ("name", "old", "new", "said"),
     [
         ("exercise.toml", '"\n', "\n", "exercise.toml: TOMLDecodeError: .*line 1"),
-        ("exercise.toml", "title =", "tile =", "exercise.toml: 'title' is missing"),
-        ("exercise.toml", "promise =", "prom =", "a check in exercise.toml: 'promise' is missing"),
+        ("exercise.toml", "title =", "tile =", "exercise.toml has the unknown key `tile`. The keys are title,"),
+        ("exercise.toml", "title =", "# title =", "exercise.toml: 'title' is missing"),
+        ("exercise.toml", "promise =", "# promise =", "a check in exercise.toml: 'promise' is missing"),
         (
             "exercise.toml",
             "points = 4",
             'points = "4"',
-            "exercise.toml: in task 1, `points` must be a number without",
+            "exercise.toml: task 1: `points` must be a whole number without",
         ),
-        ("exercise.toml", "number = 1", 'number = "1"', "in task 1, `number` must be a number without quotes"),
+        (
+            "exercise.toml",
+            "number = 1",
+            'number = "1"',
+            "task 1: `number` must be a whole number without quotes",
+        ),
         (
             "exercise.toml",
             "story =",
             'points = "1"\nstory =',
-            r"\[1.happy_path\]: `points` must be a number",
+            r"\[1.happy_path\]: `points` must be a whole number",
         ),
         (
             "exercise.toml",
@@ -347,10 +355,27 @@ def settings(own, tmp_path, monkeypatch):
             "task 1 has the unknown key `point`. The keys are number,",
         ),
         ("exercise.toml", "points = 4", "", "exercise.toml: task 1 has no `points`"),
-        ("exercise.toml", "story =", "Story =", "no `story`, .*; happy_path has the unknown key `Story`"),
-        ("exercise.toml", "promise =", "Promise =", "'promise' is missing$"),
+        ("exercise.toml", "story =", "Story =", r"\[1.happy_path\] has the unknown key `Story`"),
+        ("exercise.toml", "promise =", "Promise =", "the unknown key `Promise`. The keys are promise,"),
         ("exercise.toml", "[[tasks]]", "[tasks]", "with double brackets"),
-        ("exercise.toml", "story =", "calls =", r"\[1.happy_path\] has no `story`, and checks.py doesn't pass"),
+        (
+            "exercise.toml",
+            "story =",
+            "# story =",
+            r"\[1.happy_path\] has no `story`, and checks.py doesn't pass",
+        ),
+        ("exercise.toml", "[[tasks]]", "[[limits]]\n[[tasks]]", "`limits` must be a table, .* single brackets"),
+        ("exercise.toml", "[1.happy_path]", "[[1.happy_path]]", "`1` must be a table of checks"),
+        ("exercise.toml", "[1.happy_path]", "[1]", "`1` must be a table of checks"),
+        ("exercise.toml", '["happy_path"]', '"happy_path"', r"limit\]: `needs` must be a list of strings"),
+        ("exercise.toml", '["happy_path"]', "[1]", "`needs` must be a list of strings"),
+        ("exercise.toml", "title =", 'task_by_task = "no"\ntitle =', "`task_by_task` must be true or false"),
+        ("exercise.toml", "points = 4", "points = true", "task 1: `points` must be a whole number"),
+        ("exercise.toml", '"allow 0 -> True"', '["allow 0"]', "`story` must be a string"),
+        ("exercise.toml", "allow 0 -> True", "begin 0 -> refused ValueError", "`begin` only creates an object"),
+        ("mutants.toml", "'''>= self._limit'''", "3", "mutants.toml: mutant 1: `old` must be a string or"),
+        ("mutants.toml", "hints = [", "hints = [3,", "mutant 1: `hints` must be a list of strings"),
+        ("mutants.toml", "hints = [", 'hints = ["One more.",', "one_too_many: needs 3 hints, but has 4"),
         ("mutants.toml", "killed_by =", "killedby =", "mutants.toml: .*killed_?by"),
         ("mutants.toml", 'killed_by = "', 'killed_by = "x', "mutants.toml: "),
         ("checks.py", "CHECKS =", "CHECKS = 1 / 0,", "checks.py.*ZeroDivisionError"),
@@ -363,21 +388,54 @@ def test_a_typo_is_named_with_its_file(settings, name, old, new, said):
         load(settings.parent)
 
 
-def test_a_checks_unknown_key_is_named_only_if_the_points_do_not_add_up(settings):
+def test_an_unknown_key_stops_the_exercise_only_together_with_another_error(settings):
     text = settings.read_text(encoding="utf-8").replace("story =", "point = 2\nstory =", 1)
     settings.write_text(text, encoding="utf-8")
     assert load(settings.parent).points == 4
 
     settings.write_text(text.replace("points = 4", "points = 5"), encoding="utf-8")
-    with pytest.raises(BadExerciseError, match=r"add up to 4; happy_path has the unknown key `point`$"):
+    with pytest.raises(BadExerciseError, match=r"\[1.happy_path\] has the unknown key `point`"):
         load(settings.parent)
+
+
+@pytest.mark.parametrize(
+    ("name", "before", "line", "said"),
+    [
+        (
+            "exercise.toml",
+            "story =",
+            "hidden = true",
+            "[1.happy_path] has the unknown key `hidden`. The keys are",
+        ),
+        ("exercise.toml", "title =", "prerequisites = []", "exercise.toml has the unknown key `prerequisites`"),
+        ("mutants.toml", "title =", 'hint = "Look."', "mutants.toml: mutant 1 has the unknown key `hint`"),
+    ],
+    ids=["check", "from release 0.12.0", "mistake"],
+)
+def test_an_unknown_key_fails_the_verification_but_not_the_students(settings, name, before, line, said):
+    file = settings.with_name(name)
+    file.write_text(file.read_text(encoding="utf-8").replace(before, f"{line}\n{before}", 1), encoding="utf-8")
+    assert jobkit("start", "ex51").exit_code == 0
+    verified = jobkit("verify", "ex51")
+    assert (verified.exit_code, said in verified.output) == (1, True)
+
+
+def test_a_script_can_begin_with_other_arguments(settings):
+    text = settings.read_text(encoding="utf-8").replace("allow 0 -> True", "begin 1; allow 0 -> True False", 1)
+    settings.write_text(text, encoding="utf-8")
+    assert runner.run(load(settings.parent), OWN.encode(), Path("a.py")).passed
+
+
+@pytest.mark.parametrize(("keys", "record"), [(TASK_KEYS, Task), (LIMITS_KEYS, Limits)], ids=["task", "limits"])
+def test_each_field_of_a_record_is_a_known_key(keys, record):
+    assert set(keys) == {field.name for field in fields(record)}
 
 
 @pytest.mark.parametrize("key", ["output_kilobytes", "memory_megabytes", "call_seconds", "total_seconds"])
 def test_a_quoted_limit_is_rejected_by_its_key(settings, key):
     text = settings.read_text(encoding="utf-8")
     settings.write_text(text.replace("[[tasks]]", f'[limits]\n{key} = "512"\n[[tasks]]'), "utf-8")
-    with pytest.raises(BadExerciseError, match=f"`{key}` must be a number without quotes"):
+    with pytest.raises(BadExerciseError, match=f"`{key}` must be a (whole )?number without quotes"):
         load(settings.parent)
 
 
