@@ -420,6 +420,31 @@ def test_an_unknown_key_fails_the_verification_but_not_the_students(settings, na
     assert (verified.exit_code, said in verified.output) == (1, True)
 
 
+@pytest.mark.parametrize(
+    ("name", "old", "new", "said"),
+    [
+        (
+            "exercise.toml",
+            "allow 900",
+            "alow 900",
+            "must pass or fail refusals_are_free, but gets 'grader fault'",
+        ),
+        ("mutants.toml", "'now <= at'", "'now - 1 < at'", "counts_too_long can't be diagnosed with certainty"),
+    ],
+    ids=["undecided check", "twin"],
+)
+def test_verify_says_why_a_diagnosis_is_uncertain(settings, name, old, new, said):
+    file = settings.with_name(name)
+    text = file.read_text(encoding="utf-8")
+    changed = text.replace(old, new)
+    if name == "mutants.toml":  # the last mistake again, under another id
+        changed = text + changed[changed.rindex("[[mutant]]") :].replace("counts_too_long", "twin")
+    file.write_text(changed, encoding="utf-8")
+    output = jobkit("verify", "ex51").output
+    assert said in output
+    assert not re.search(r"(\w+) is diagnosed as \1", output)
+
+
 def test_a_script_can_begin_with_other_arguments(settings):
     text = settings.read_text(encoding="utf-8").replace("allow 0 -> True", "begin 1; allow 0 -> True False", 1)
     settings.write_text(text, encoding="utf-8")

@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from exercises.grader import BadExerciseError
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.diagnosis import diagnose
+from exercises.grader.judging.diagnosis import CONCLUSIVE, diagnose
 from exercises.grader.judging.misconceptions import FILE as VERDICTS_FILE
 from exercises.grader.judging.misconceptions import Form, Misconception, RecordedVerdicts
 from exercises.grader.judging.records import BY_A_GAP, CheckResult, Result, Verdict
@@ -76,8 +76,12 @@ def list_known_mistake_problems(exercise: Exercise, *, quick: bool = False) -> I
         if variant.form.killed_by not in variant.failures:
             yield f"{name} survives {variant.form.killed_by}"
         diagnosis = diagnose(variant.result.checks, known, variant.form.applied_to(solution))
-        if diagnosis is None or diagnosis.misconception != name or not diagnosis.exact:
+        if diagnosis is None or diagnosis.misconception != name:
             yield f"{name} is diagnosed as {diagnosis.misconception if diagnosis else 'nothing'}"
+        elif undecided := [check for check in variant.result.checks if check.verdict not in CONCLUSIVE]:
+            yield f"{name} must pass or fail {undecided[0].name}, but gets '{undecided[0].verdict.value}'"
+        elif not diagnosis.exact:
+            yield f"{name} can't be diagnosed with certainty, because another mistake or form fails like it"
         failures = frozenset(variant.failures.items())
         if twin := mistake_by_failures.get(failures):
             yield f"{name} fails in the same way as {twin}: add a check that tells them apart"
