@@ -201,11 +201,11 @@ def build_success_report(notes: str, feedback: Feedback, done: Exercise, work: P
     elif not done.is_handout:
         parts.append(
             _render_collapsible(
-                "Compare your code with the kit's solution",
+                "Compare your code with the exercise's solution",
                 _render_code_block(done.text("solution.py"), "python"),
             )
         )
-        plain_text += f"Compare your code with the kit's solution: !jobkit solution {done.short}\n"
+        plain_text += f"Compare your code with the exercise's solution: !jobkit solution {done.short}\n"
     html = render_scroll_into_view() + card([*parts, tag("div", raw=step.html)], right=True)
     return CheckReport(html, plain_text + step.text)
 

@@ -264,7 +264,7 @@ def test_a_copy_of_the_solution_is_no_silent_zero(folder: Path) -> None:
     (folder / "ada_ex60.py").write_text(EXERCISE.text("solution.py"), encoding="utf-8")
     result = jobkit_grade(folder)
     assert result.exit_code == 1
-    assert "No grade: ada_ex60.py: This is jobkit's own solution" in result.output
+    assert "No grade: ada_ex60.py: This is the exercise's solution" in result.output
 
 
 SPY = """

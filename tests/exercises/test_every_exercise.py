@@ -60,7 +60,7 @@ def test_the_kits_own_answers_are_nobodys_work(exercise: Exercise) -> None:
     for path in [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]:
         result = grade(exercise, "# my own\n" + path.read_text(encoding="utf-8"))
         assert {check.verdict for check in result.checks} == {Verdict.NOT_ATTEMPTED}
-        assert "jobkit's own solution" in result.checks[0].reason
+        assert "the exercise's solution" in result.checks[0].reason
 
 
 @of_each_kind

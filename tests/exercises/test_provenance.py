@@ -22,7 +22,7 @@ OWN_FILES = (
     "Write your own code, and use the hints if you get stuck."
 )
 COPIED = (
-    "This is jobkit's own solution, perhaps with different names. "
+    "This is the exercise's solution, perhaps with different names. "
     "Write your own code, and use the hints if you get stuck."
 )
 WRAPPER = """

@@ -76,7 +76,7 @@ def test_jobkit_check_finds_a_helper_beside_the_answer(tmp_path, monkeypatch):
 def test_a_helper_module_cannot_do_what_an_answer_cannot():
     result = runner.run(EXERCISE, b"from room import *", PATH, helpers={"room.py": SOLUTION})
     assert result.points == 0
-    assert result.checks[0].reason.startswith("room.py: This is jobkit's own solution")
+    assert result.checks[0].reason.startswith("room.py: This is the exercise's solution")
 
 
 @pytest.mark.parametrize(

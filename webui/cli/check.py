@@ -241,7 +241,7 @@ def _build_report_lines(
 
 
 def _explain_zero_for_copy(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
-    """If the answer is the kit's own solution, yield why it has no points, and what to do instead."""
+    """If the answer is the exercise's solution, yield why it has no points, and what to do instead."""
     exercise = checked.exercise
     if not checked.result.checks[0].reason.endswith(COPIED):
         return
@@ -251,7 +251,7 @@ def _explain_zero_for_copy(checked: CheckedAnswer, *, commands: bool) -> Iterato
         return
     if exercise.id in QUEUE_IDS and (offer := describe_kit_queue_offer(checked.progress)):
         yield Line(offer)
-    yield Line(f"To test the kit's own solution: {jobkit()} verify {exercise.as_argument}")
+    yield Line(f"To test the exercise's solution: {jobkit()} verify {exercise.as_argument}")
 
 
 def _build_next_task_lines(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
@@ -305,7 +305,7 @@ def _format_board_link(checked: CheckedAnswer) -> str | None:
 
 
 def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
-    """Yield lines about what the learner can do after passing, such as viewing the kit's solution."""
+    """Yield lines about what the learner can do after passing, such as viewing the exercise's solution."""
     from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
@@ -316,9 +316,8 @@ def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iter
     if checked.exercise.id == PART_TWO and not IN_BROWSER:
         yield Line(f"For the finale, run your queue through one bad day: {jobkit()} build your_queue_grows")
     if commands and not checked.exercise.is_handout:
-        yield Line(
-            f"Compare your code with the kit's solution: {jobkit()} solution {checked.exercise.as_argument}"
-        )
+        command = f"{jobkit()} solution {checked.exercise.as_argument}"
+        yield Line(f"Compare your code with the exercise's solution: {command}")
 
 
 def _build_interview_lines(checked: CheckedAnswer, *, pauses: bool) -> Iterator[Line]:

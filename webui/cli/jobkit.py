@@ -32,7 +32,9 @@ GROUPS = {
         "check": Subcommand("check", "check", "Check your code for an exercise."),
         "hint": Subcommand("exercises", "hint", "Show the next hint about what the last check found."),
         "watch": Subcommand("watch", "watch", "Check your code each time you save it."),
-        "solution": Subcommand("solution", "solution", "Show the kit's solution, once your code has passed."),
+        "solution": Subcommand(
+            "solution", "solution", "Show the exercise's solution, once your code has passed."
+        ),
         "reset": Subcommand("exercises", "reset", "Start an exercise over, and keep your old answer."),
         "progress": Subcommand("course", "progress", "Show your progress and your next step."),
         "review": Subcommand("review", "review", "Retry a few questions that you got wrong."),

@@ -1,4 +1,4 @@
-"""`jobkit solution`: prints the kit's answer to an exercise, but only to a learner who has passed it."""
+"""`jobkit solution`: prints an exercise's solution, but only to a learner who has passed it."""
 
 import click
 
@@ -32,7 +32,7 @@ from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 @with_one_line_errors
 @with_migrated_answers
 def solution(context: click.Context, name: str | None, other: int | None) -> None:
-    """Show the kit's solution, once your code has passed all checks.
+    """Show the exercise's solution, once your code has passed all checks.
 
     Without NAME, it's the solution to the exercise that you worked on last.
     """

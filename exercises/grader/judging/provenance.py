@@ -1,6 +1,6 @@
 """Decides whether an answer is the learner's own work, without running it.
 
-It finds only the obvious cases: an import that does the task's work, and the kit's own answer copied, also
+It finds only the obvious cases: an import that does the task's work, and a copy of the solution, even
 with other names and comments. Anyone who wants to get around it can. It is no sandbox and no search for
 plagiarism; it keeps learners from fooling themselves.
 """
@@ -25,7 +25,7 @@ CLOCKS = frozenset({"ManualClock", "SystemClock", "TimeSource"})  # they do none
 LOADERS = {"__import__", "import_module", "find_spec", "run_module"}
 WHOLE_MODULE = ""  # in place of an imported name
 COPIED = (
-    "This is jobkit's own solution, perhaps with different names. Write your own code, and use the hints if "
+    "This is the exercise's solution, perhaps with different names. Write your own code, and use the hints if "
     "you get stuck."
 )
 
@@ -49,7 +49,7 @@ def find_borrowed_code(exercise: Exercise, source: str, *, is_learners: bool = T
     Args:
         exercise: The exercise that it is an answer to.
         source: The answer's source. If it can't be parsed, there is no objection.
-        is_learners: Whether to object to copies of the kit's own answers. False when the kit verifies itself.
+        is_learners: Whether to object to copies of the solutions. False when the kit verifies itself.
     """
     try:
         tree = parse(source)
