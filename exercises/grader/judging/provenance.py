@@ -1,6 +1,6 @@
 """Decides whether an answer is the learner's own work, without running it.
 
-It finds only the obvious cases: an import that does the task's work, and the kit's own answer copied, also
+It finds only the obvious cases: an import that does the task's work, and a copy of the solution, even
 with other names and comments. Anyone who wants to get around it can. It is no sandbox and no search for
 plagiarism; it keeps learners from fooling themselves.
 """
@@ -25,7 +25,7 @@ CLOCKS = frozenset({"ManualClock", "SystemClock", "TimeSource"})  # they do none
 LOADERS = {"__import__", "import_module", "find_spec", "run_module"}
 WHOLE_MODULE = ""  # in place of an imported name
 COPIED = (
-    "This is jobkit's own solution, perhaps with different names. Write your own code, and use the hints if "
+    "This is the exercise's solution, perhaps with different names. Write your own code, and use the hints if "
     "you get stuck."
 )
 
@@ -49,7 +49,7 @@ def find_borrowed_code(exercise: Exercise, source: str, *, is_learners: bool = T
     Args:
         exercise: The exercise that it is an answer to.
         source: The answer's source. If it can't be parsed, there is no objection.
-        is_learners: Whether to object to copies of the kit's own answers. False when the kit verifies itself.
+        is_learners: Whether to object to copies of the solutions. False when the kit verifies itself.
     """
     try:
         tree = parse(source)
@@ -63,8 +63,9 @@ def find_borrowed_code(exercise: Exercise, source: str, *, is_learners: bool = T
             text = lines[found.line - 1].strip() if found.line <= len(lines) else ""
             return Objection(reason, SourceLine(found.line, "", text))
 
-    kits_answers = [exercise.folder / "solution.py", *exercise.list_alternative_solutions()]
-    if is_learners and is_copy(source, (path.read_text(encoding="utf-8") for path in kits_answers)):
+    if is_learners and is_copy(
+        source, (path.read_text(encoding="utf-8") for path in exercise.list_solutions())
+    ):
         return Objection(COPIED)
     if is_kit_queue_for_part_one(exercise, source):
         return Objection(
