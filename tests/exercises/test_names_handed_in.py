@@ -8,7 +8,6 @@ import pytest
 
 from exercises import OWN_EXERCISES
 from exercises.grader.classroom.answer_code.answer_cells import Notebook
-from exercises.grader.classroom.answer_code.cells import parse_cells
 from exercises.grader.classroom.answer_code.trimming import strip_scratch_code
 from exercises.grader.classroom.downloads.download import read_download
 from exercises.grader.classroom.downloads.file_names import NameReader
@@ -169,12 +168,6 @@ def test_nbgraders_mark_is_known(grade_id):
 def test_a_notebook_that_was_handed_out_with_a_number_still_gives_points(capsys):
     assert points("ex16", [JOB]) == points("newest_wins", [JOB])
     assert capsys.readouterr().out.count(NEWEST_WINS.title) == 2
-
-
-@pytest.mark.parametrize("start", ["newest_wins:", "ex16"])
-def test_a_saved_report_shows_its_points(start):
-    outputs = [{"data": {"text/plain": f"{start} The newest change wins    4 of 20 points"}}]
-    assert parse_cells(as_notebook(JOB, outputs=outputs))[0].shown_points == 4
 
 
 @pytest.mark.parametrize("module", ["answers.newest_wins", "newest_wins", "answers.ex16_newest_wins"])

@@ -12,7 +12,7 @@ from exercises.grader.classroom.answer_code.answer_cells import (
     read_notebook_answer,
 )
 from exercises.grader.classroom.answer_code.cell_choice import choose_answer
-from exercises.grader.classroom.answer_code.cells import BadNotebookError, parse_cells
+from exercises.grader.classroom.answer_code.cells import BadNotebookError
 from exercises.grader.classroom.answer_code.magics import convert_cell_to_python
 from exercises.grader.classroom.answer_code.other_cells import (
     extend_with_other_cells,
@@ -20,11 +20,9 @@ from exercises.grader.classroom.answer_code.other_cells import (
 )
 from exercises.grader.classroom.grading.single import grade
 from exercises.grader.classroom.notebook import build_notebook
-from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.copies import dump_normalized_tree
 from tests.exercises.classes import RIGHT, WRONG, sorted_out
-from tests.exercises.graded_answers import report_text
 from tests.small_exercise import EXERCISE, SOLUTION, STARTER
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 
@@ -43,11 +41,6 @@ def timed(text, count, minute):
     return code(text, count) | {
         "metadata": {"execution": {"iopub.execute_input": f"2026-03-01T12:{minute}:00Z"}}
     }
-
-
-def reported(text, count, points):
-    lines = ["A backup was made.\n", f"ex60 Tokens and zombies, task 2 of 3     {points} of 12 points\n"]
-    return code(text, count) | {"outputs": [{"data": {}}, {"data": {"text/plain": lines}}]}
 
 
 def heading(text):
@@ -70,20 +63,14 @@ CHOICES = {
     "a try that was never run": ([code(MAGIC + RIGHT, 2), MAGIC + WRONG], 1),
     "a copy to test, run last": ([code(MAGIC + RIGHT, 2), code(WRONG + TRY_OUT, 9)], 1),
     "finished in a cell of one's own": ([code(MAGIC + WRONG, 2), code(RIGHT, 3)], 2),
-    "the worse one was checked last": ([code(MAGIC + RIGHT, 3), code(MAGIC + WRONG, 7)], 2),
+    "the worse one was checked last": ([code(MAGIC + RIGHT, 3), code(MAGIC + WRONG, 7)], None),
     "times beat counts": ([code(MAGIC + RIGHT, 2, ran_at=2_000), code(MAGIC + WRONG, 9, ran_at=1_000)], 1),
     "Jupyter's own times": ([timed(RIGHT, 2, 30), timed(WRONG, 2, 10)], 1),
     "outputs cleared": ([MAGIC + RIGHT, MAGIC + WRONG], None),
     "Run All": ([code(MAGIC + RIGHT, 1), code(TRY_OUT, 2), code(MAGIC + WRONG, 3)], None),
-    "Run All, then a try-out": ([code(MAGIC + RIGHT, 1), code(TRY_OUT, 4), code(MAGIC + WRONG, 3)], None),
-    "Run All, then a new cell": ([code(MAGIC + RIGHT, 1), TRY_OUT, code(MAGIC + WRONG, 2)], None),
-    "the better one was seen": ([reported(MAGIC + RIGHT, 3, 12), code(MAGIC + WRONG, 7)], 2),
-    "mended, but not run again": ([reported(MAGIC + RIGHT, 3, 5), code(MAGIC + WRONG, 7)], None),
-    "a comment calls it old": ([code(MAGIC + RIGHT, 3), code(f"{MAGIC}# OLD version\n{WRONG}", 7)], None),
-    "a heading calls it old": ([code(MAGIC + RIGHT, 3), heading("# First try"), code(MAGIC + WRONG, 7)], None),
-    "the better one is called final": ([code(f"{MAGIC}# final\n{RIGHT}", 3), code(MAGIC + WRONG, 7)], None),
-    "the better one is called old": ([code(f"{MAGIC}# old\n{RIGHT}", 3), code(MAGIC + WRONG, 7)], 2),
-    "a comment on the code": ([code(MAGIC + RIGHT, 3), code(f"{MAGIC}{WRONG}# the old run_at", 7)], 2),
+    "the better one ran after a restart": ([code(MAGIC + WRONG, 9), code(MAGIC + RIGHT, 2)], None),
+    "the worse one has the later time": ([timed(RIGHT, 2, 10), timed(WRONG, 7, 30)], None),
+    "equal points": ([code(MAGIC + WRONG, 3), code(f"{MAGIC}{WRONG}# again", 7)], 2),
     "counts of two kernels": ([code(MAGIC + RIGHT, 2), code(MAGIC + WRONG, 9), code("1", 2)], None),
     "the better one was never run": ([code(MAGIC + WRONG, 2), MAGIC + RIGHT], None),
     "the better one was never checked": ([code(MAGIC + WRONG, 9), code(RIGHT, 2)], None),
@@ -97,8 +84,8 @@ def test_which_cell_counts(cells, counts):
     assert (None if choice.flag else choice.answer.cell.number) == counts
 
 
-@pytest.mark.parametrize(("points", "count", "is_flagged"), [(9, 5, True), (9, 1, False), (12, 5, False)])
-def test_a_newer_answer_that_cannot_run_needs_a_look_unless_nothing_is_lost(points, count, is_flagged):
+@pytest.mark.parametrize(("points", "count", "is_flagged"), [(9, 5, True), (9, 1, True), (12, 5, False)])
+def test_another_answer_that_cannot_run_needs_a_look_unless_nothing_is_lost(points, count, is_flagged):
     found = Notebook(EXERCISE, saved(code(MAGIC + WRONG, 3), code(f"{RIGHT}def (", count)))
     checked, broken = found.answers
     choice = choose_answer(found, {checked: points, broken: 0}, ungraded=[broken])
@@ -109,12 +96,6 @@ def test_the_grade_says_which_cell_it_is_for():
     made = graded(code(MAGIC + RIGHT, 7), code(MAGIC + WRONG, 3))
     assert (made.points, made.flag) == (12, "")
     assert made.note.startswith("Graded cell 1, which was run last; cell 2 would get ")
-
-
-def test_the_points_are_read_from_the_kits_own_report():
-    result = runner.run(EXERCISE, WRONG.encode(), PurePosixPath("ex60.py"))
-    cell = code(WRONG) | {"outputs": [{"data": {"text/plain": report_text(result, EXERCISE)}}]}
-    assert parse_cells(saved(cell))[0].shown_points == result.points > 0
 
 
 def test_cells_that_try_the_answer_out_change_nothing():

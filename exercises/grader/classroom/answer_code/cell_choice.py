@@ -1,28 +1,14 @@
 """Decides which of a notebook's answers counts, once single.py has graded each of them.
 
-The learner's intention decides, and not simply the most points: the cell that was run last counts if it's
-among the best, or if the learner clearly abandoned the better ones. Otherwise the teacher is asked.
-docs/reference/grading.md has the rules.
+The answer with the most points counts. If one with fewer points may have run later, the teacher is asked,
+because a notebook can't show which of them the learner meant. docs/reference/grading.md has the rules.
 """
 
-import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from exercises.grader.classroom.answer_code.answer_cells import CellAnswer, Notebook
-from exercises.grader.classroom.answer_code.cells import (
-    Cell,
-    could_counts_be_from_run_all,
-    find_last_run_cell,
-    read_cell_caption,
-)
-
-# What a learner writes above a cell, such as "first try, don't grade" or "final version".
-CALLED_OLD = re.compile(
-    r"(?i)\b(?:old(?:er)?|draft|backup|previous|earlier|ignore|experiment|first (?:try|attempt|version))\b"
-    r"|(?:not|n.?t) grade"
-)
-CALLED_FINAL = re.compile(r"(?i)\bfinal\b|(?<!not )(?<!n.t )\bgrade this\b")
+from exercises.grader.classroom.answer_code.cells import find_last_run_cell
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +24,7 @@ class AnswerChoice:
 
 
 def choose_answer(
-    notebook: Notebook, points: Mapping[CellAnswer, int], ungraded: Collection[CellAnswer] = ()
+    notebook: Notebook, points: Mapping[CellAnswer, int], ungraded: Sequence[CellAnswer] = ()
 ) -> AnswerChoice:
     """Decide which of a notebook's answers counts for the grade, given the points of each.
 
@@ -49,12 +35,9 @@ def choose_answer(
         return choice
     chosen = choice.answer
 
-    # A cell that couldn't run may be the real answer, unless the chosen one is known to have run after it.
-    if points[chosen] < notebook.exercise.points and chosen not in ungraded:
-        for other in ungraded:
-            if find_last_run_cell([chosen.cell, other.cell], notebook.all_cells) != chosen.cell:
-                flag = f"Cell {other.cell.number} may hold a newer answer, but it can't be graded."
-                return AnswerChoice(chosen, flag=flag)
+    if ungraded and chosen not in ungraded and points[chosen] < notebook.exercise.points:
+        flag = f"Cell {ungraded[0].cell.number} may hold a better answer, but it can't be graded."
+        return AnswerChoice(chosen, flag=flag)
 
     remarks = []
     for other in notebook.answers:
@@ -75,14 +58,9 @@ def _choose_by_points_and_order(notebook: Notebook, points: Mapping[CellAnswer, 
     best = [answer for answer in contenders if points[answer] == most_points]
 
     last_cell = find_last_run_cell([answer.cell for answer in contenders], notebook.all_cells)
-    last = next((answer for answer in contenders if answer.cell == last_cell), None)
-    if last is not None:
-        gave_up_the_best = all(
-            _was_answer_abandoned(answer, most_points, last, notebook.all_cells) for answer in best
-        )
-        if last in best or gave_up_the_best:
-            why = "which was run last" if len(contenders) > 1 else "the answer cell"
-            return AnswerChoice(last, note=f"Graded cell {last.cell.number}, {why}")
+    if last := next((answer for answer in best if answer.cell == last_cell), None):
+        why = "which was run last" if len(contenders) > 1 else "the answer cell"
+        return AnswerChoice(last, note=f"Graded cell {last.cell.number}, {why}")
     if best == contenders:  # all have the same points, so the choice changes nothing
         return AnswerChoice(best[0], note=f"Graded cell {best[0].cell.number}")
 
@@ -94,19 +72,3 @@ def _choose_by_points_and_order(notebook: Notebook, points: Mapping[CellAnswer, 
         "It's unclear which cell the student meant to hand in."
     )
     return AnswerChoice(best[0], flag=flag)
-
-
-def _was_answer_abandoned(better: CellAnswer, points: int, last: CellAnswer, cells: Sequence[Cell]) -> bool:
-    """Return whether the learner seems to have deliberately replaced the answer `better` with `last`.
-
-    `better` earns more (`points`). The learner must have run it, and nothing may suggest an accident such as
-    Jupyter's Run All.
-    """
-    were_both_checked = better.is_marked and last.is_marked and better.cell.count is not None
-    reasons_to_doubt = (
-        better.cell.shown_points not in {None, points},  # it was edited after its last run
-        could_counts_be_from_run_all(better.cell, last.cell, cells),
-        CALLED_OLD.search(read_cell_caption(last.cell, cells)),
-        CALLED_FINAL.search(read_cell_caption(better.cell, cells)),
-    )
-    return were_both_checked and not any(reasons_to_doubt)

@@ -10,17 +10,13 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
-from itertools import takewhile
 from typing import Any, Literal
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.exercise_names import ANY_NAME
 
 EXERCISE_LINE = re.compile(r"(?m)^[ \t]*%%exercise\b(?P<arguments>.*)$")
 DEFINITION = re.compile(r"(?m)^[ \t]*(?:class|def) +(\w+)")
 NOT_PYTHON = re.compile(r"\s*%%(script|bash|sh|markdown|html|latex|javascript|js)\b")
-# The first line of what `%%exercise` shows.
-REPORT = re.compile(rf"(?m)^(?:ex\d\d|{ANY_NAME}):? .* (\d+) of \d+ points$")
 # An indented method or its decorator, after any blank lines and comments: the rest of a class that was split.
 STARTS_WITH_METHOD = re.compile(r"(?:[ \t]*(?:#.*)?\n)*[ \t]+(?:def \w+\( *self\b|@(?!dataclass))")
 
@@ -43,7 +39,6 @@ class Cell:
         grade_id: Its name in nbgrader's metadata, if it has one.
         count: Its execution count; None if it wasn't run, or the outputs were cleared.
         ran_at: When it was last run, in milliseconds since the epoch; None if the file doesn't record that.
-        shown_points: The points in the report that is saved below it; None if there is none.
     """
 
     number: int
@@ -52,7 +47,6 @@ class Cell:
     grade_id: str = ""
     count: int | None = None
     ran_at: int | None = None
-    shown_points: int | None = None
 
     @property
     def is_code(self) -> bool:
@@ -82,16 +76,7 @@ def _read_cell(number: int, saved: dict[str, Any]) -> Cell:
         grade_id=saved.get("metadata", {}).get("nbgrader", {}).get("grade_id", ""),
         count=count if isinstance(count, int) else None,
         ran_at=next(_read_run_timestamps(saved), None),
-        shown_points=_read_reported_points(saved),
     )
-
-
-def _read_reported_points(saved: dict[str, Any]) -> int | None:
-    for output in saved.get("outputs") or ():
-        with suppress(KeyError, TypeError, ValueError):
-            if report := REPORT.search("".join(output["data"]["text/plain"])):
-                return int(report[1])
-    return None
 
 
 def _read_run_timestamps(saved: dict[str, Any]) -> Iterator[int]:
@@ -170,31 +155,3 @@ def _find_highest_numbered_cell(numbers: Mapping[Cell, int]) -> Cell | None:
     highest = max(numbers.values(), default=None)
     cells = [cell for cell, number in numbers.items() if number == highest]
     return cells[0] if len(cells) == 1 else None
-
-
-def could_counts_be_from_run_all(upper: Cell, lower: Cell, notebook: Sequence[Cell]) -> bool:
-    """Return whether two cells' execution counts could have come from Jupyter's Run All.
-
-    The counts of the cells between them prove nothing: those may have been run again, or added, since.
-    """
-    # Cell numbers start at 1, so this slice runs from the cell below `upper` down to `lower` itself.
-    runnable = [cell for cell in notebook[upper.number : lower.number] if cell.is_code and cell.text.strip()]
-    runs_later = (lower.count or 0) - (upper.count or 0)
-    return 0 < runs_later <= len(runnable)
-
-
-def read_cell_caption(cell: Cell, notebook: Sequence[Cell]) -> str:
-    """Return the text with which the learner describes a cell.
-
-    That is the last line of the text cell directly above, followed by the cell's opening comments.
-    """
-    lines = list(takewhile(_is_non_code_line, cell.text.split("\n")))
-    cells_above = notebook[: cell.number - 1]
-    if cells_above and not cells_above[-1].is_code:
-        lines.insert(0, cells_above[-1].text.strip().split("\n")[-1])
-    return "\n".join(lines)
-
-
-def _is_non_code_line(line: str) -> bool:
-    """Return whether a line is blank, a comment or a magic."""
-    return not line.strip() or line.lstrip().startswith(("#", "%"))
