@@ -9,9 +9,9 @@
 `check_answer` makes these calls in one. Nothing here prints. The types of the results are offered here too.
 
 attempts.py       `grade`, and the copies of passing versions
-explaining.py     `explain`
+explaining.py     `explain`, and its last step, `add_replay`, which also explains a class's answers
 recording.py      `record` and `check_answer`, and the `CheckedAnswer` that they return
-replay_report.py  a replay as lines of text
+replay_report.py  an explanation as lines of text
 rehearsals.py     whether the learner is in a timed challenge without hints
 originals.py      the answer to part one, or the kit's queue, that part two starts from
 """

@@ -9,7 +9,7 @@ import re
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from exercises.checking.attempts import Attempt, PassingVersion
+from exercises.checking.attempts import Attempt, PassingVersion, Replays
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.answers import has_code
 from exercises.grader.judging.catalogue import Exercise
@@ -103,12 +103,24 @@ def explain(attempt: Attempt, early_failure: CheckResult | None = None) -> Expla
             diagnosis = _fit_diagnosis_to_setback(diagnosis, failure, attempt.exercise, kept)
         result = replace(result, diagnosis=diagnosis, setback=setback)
 
-        # 4. What does the replay show? The first failure has the simplest calls.
-        if not can_replay(failure):
-            failure = result.reported_check or failure
-        if _needs_replay(attempt, failure, setback) and (found := _replay(attempt, session, failure)):
-            return _combine(result, *found, attempt.exercise)
+        # 4. What does the replay show?
+        return add_replay(result, session, attempt.replays) if attempt.has_hints else Explanation(result)
+
+
+def add_replay(result: Result, session: AnswerSession, replays: Replays) -> Explanation:
+    """Explain a diagnosed result with a replay of its failure, if that helps. This needs no learner's progress.
+
+    `replays` has those that were recorded before, and gets the new one.
+    """
+    failure = replace(result, diagnosis=None).reported_check  # the first failure has the simplest calls
+    if failure and not can_replay(failure):
+        failure = result.reported_check
+    if failure is None or not _needs_replay(session.exercise, failure, result.setback):
         return Explanation(result)
+    if failure.name not in replays:
+        replays[failure.name] = _replay(session, failure)
+    found = replays[failure.name]
+    return _combine(result, *found, session.exercise) if found else Explanation(result)
 
 
 def _find_setback(session: AnswerSession, failure: CheckResult, kept: PassingVersion | None) -> Setback | None:
@@ -167,25 +179,24 @@ def _apply_diagnosis_to(
     return None
 
 
-def _needs_replay(attempt: Attempt, failure: CheckResult, setback: Setback | None) -> bool:
+def _needs_replay(exercise: Exercise, failure: CheckResult, setback: Setback | None) -> bool:
     # A replay would show only the effect of a changed clock or policy, and the check knows the cause.
-    if not attempt.has_hints or not can_replay(failure) or failure.cause.startswith(CHANGED_ARGUMENT_PREFIX):
+    if not can_replay(failure) or failure.cause.startswith(CHANGED_ARGUMENT_PREFIX):
         return False
-    return failure.verdict is Verdict.FAIL or (is_part_one(attempt.exercise) and setback is None)
+    return failure.verdict is Verdict.FAIL or (is_part_one(exercise) and setback is None)
 
 
-def _replay(attempt: Attempt, session: AnswerSession, check: CheckResult) -> tuple[Replay, Finding] | None:
+def _replay(session: AnswerSession, check: CheckResult) -> tuple[Replay, Finding] | None:
     """Replay a check and find its first wrong call, or return None if that isn't possible."""
-    if check.name not in attempt.replays:
-        try:
-            replay = record_replay(session.exercise, session.answer, check, session.host)
-            advice = choose_general_advice(check, session.exercise)
-            finding = _mention_helper_module(find_mistake(replay, advice), session.answer) if replay else None
-            attempt.replays[check.name] = (replay, finding) if replay and finding else None
-        except Exception:  # the learner's values can be anything, and the verdict must still reach them
-            LOG.debug("the check %s couldn't be replayed", check.name, exc_info=True)
-            attempt.replays[check.name] = None
-    return attempt.replays[check.name]
+    try:
+        replay = record_replay(session.exercise, session.answer, check, session.host)
+        if replay is None:
+            return None
+        finding = find_mistake(replay, choose_general_advice(check, session.exercise))
+        return replay, _mention_helper_module(finding, session.answer)
+    except Exception:  # the learner's values can be anything, and the verdict must still reach them
+        LOG.debug("the check %s couldn't be replayed", check.name, exc_info=True)
+        return None
 
 
 def _mention_helper_module(finding: Finding, answer: Answer) -> Finding:

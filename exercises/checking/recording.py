@@ -8,7 +8,7 @@ from exercises import grader
 from exercises.checking.attempts import Attempt, PassingVersion, grade, open_attempt
 from exercises.checking.explaining import Explanation, explain
 from exercises.checking.rehearsals import is_in_no_hints_challenge, read_epoch_seconds
-from exercises.checking.replay_report import build_replay_lines, summarize_replay
+from exercises.checking.replay_report import build_explanation_lines, summarize_replay
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import (
@@ -136,9 +136,6 @@ class CheckedAnswer:
         `report.build_report` explains the arguments.
         """
         result = self.result
-        replayed = (
-            partial(build_replay_lines, self.explanation, self.exercise) if self.explanation.replay else None
-        )
         changes = self.changes if result.setback_in and not result.is_code_missing else []
         changes = [text for text in changes if text.startswith(("+", "-")) and text[1:].strip()]
         return report.build_report(
@@ -148,7 +145,7 @@ class CheckedAnswer:
             every=every,
             hints=self.hints,
             commands=commands,
-            describe=replayed,
+            describe=partial(build_explanation_lines, self.explanation, self.exercise, hints=self.hints),
             changes=changes,
         )
 

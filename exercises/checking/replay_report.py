@@ -1,4 +1,4 @@
-"""Writes an explanation with a replay as lines of text, for the terminal, pytest and notebooks.
+"""Writes an explanation as lines of text, for the terminal, pytest, notebooks and a class's reports.
 
 Task 2 fails. The lease on J1 expired at 5,000 ms, but poll at 5,000 ms returned None instead of a lease.
 
@@ -30,19 +30,22 @@ MAX_ALIGNED_CHARS = 36  # of a call; a longer one pushes only its own result to 
 MAX_PRINTED_LINES = 2
 
 
-def build_replay_lines(explanation: Explanation, exercise: Exercise, room: int | None) -> list[Line]:
-    """Return the report's lines about a replayed check, with as many calls as fit into `room` lines.
+def build_explanation_lines(
+    explanation: Explanation, exercise: Exercise, room: int | None, *, hints: bool = True, commands: bool = True
+) -> list[Line]:
+    """Return the report's lines about the reported check, with as many calls as fit into `room` lines.
 
-    With None, all calls are listed.
+    With None, all calls are listed. `build_problem_lines` explains `hints` and `commands`.
     """
     replay = explanation.replay
     finding = explanation.finding
-    assert replay is not None and finding is not None  # noqa: S101, PT018  for the type checker
     result = explanation.result
+    if replay is None or finding is None:
+        return build_problem_lines(result, exercise, room, hints=hints, commands=commands)
     check = replay.check
     if check.verdict is Verdict.NOT_ATTEMPTED:
         so_far = _wrap(f"{finding.sentence} {finding.hint}")
-        return [*so_far, Line(), *build_problem_lines(result, exercise, room, hints=True)]
+        return [*so_far, Line(), *build_problem_lines(result, exercise, room, hints=hints, commands=commands)]
 
     verdict = "passed earlier, but now fails" if result.setback_in else "fails"
     above = [*_wrap(f"Task {check.task} {verdict}. {finding.sentence}", "bad"), Line()]

@@ -28,6 +28,7 @@ from exercises.grader.classroom.grading.from_result import build_grade
 from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.classroom.notebook import build_notebook, points
+from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
@@ -201,7 +202,7 @@ def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     )  # fmt: skip
     diagnosis = Diagnosis("x", "X", kept, second.name, (kept,) * 3, exact=True)
     exercise = replace(EXERCISE, checks=(first, second))
-    grade = build_grade(Result(EXERCISE.id, "a.py", results, diagnosis), exercise)
+    grade = build_grade(Result(EXERCISE.id, "a.py", results, diagnosis), exercise, Answer("", Path("a.py")))
     said = written(Record("ada", (grade,)).as_json())
     assert kept not in said
     assert (

@@ -4,13 +4,14 @@ import logging
 import sys
 import time
 from dataclasses import dataclass, replace
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 import pytest
 
 from exercises.grader.classroom.grading import from_result
 from exercises.grader.judging import catalogue, runner
+from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.queues_under_test import subjects
 from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.process.answer_process import Stopped
@@ -243,7 +244,7 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -
     step = "your tests run on hidden queues that each break one rule about leases"
     assert reported == ("hidden", (step,), "", "", None, "")
     assert (missed.points, missed.possible) == (31, 32)
-    grade = from_result.build_grade(missed, EXERCISE)
+    grade = from_result.build_grade(missed, EXERCISE, Answer(text, Path("a.py")))
     for said in (words(missed), str(grade)):
         assert "family 'leases'" in said.replace("\\'", "'")
         assert "checks pass" not in said

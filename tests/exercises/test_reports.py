@@ -325,11 +325,3 @@ def test_an_endless_loop_comes_before_the_mistakes_of_later_tasks() -> None:
     first = replace(named(result, "handed_out_again"), verdict=Verdict.STOPPED)
     checks = tuple(first if check.name == first.name else check for check in result.checks)
     assert replace(result, checks=checks, diagnosis=None).reported_check is first
-
-
-@pytest.mark.slow
-def test_a_whole_report_on_a_starter_names_a_command_only_in_its_last_line() -> None:
-    """A class's report drops that line."""
-    *lines, last = report_text(known(EXERCISE.text("starter.py")), EXERCISE, every=True).splitlines()
-    assert "jobkit check" in last
-    assert [line for line in lines if "jobkit " in line] == []

@@ -5,14 +5,10 @@ import json
 import re
 import shutil
 import sys
-from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.classroom.grading.from_result import build_grade
-from exercises.grader.judging.catalogue import find
-from exercises.grader.judging.runner import run
 from jobqueue import installation
 from jobqueue.installation import PLAIN_COMMANDS, argument, install_command, lab_command, program
 from tests.project.readme_blocks import ROOT
@@ -166,14 +162,6 @@ def test_only_the_learners_own_board_names_the_program(windows):
     assert "<code>.venv/Scripts/jobkit start coding_round <span" in own  # from task.md
     assert "<code>jobkit" not in own
     assert ".venv" not in page(None)
-
-
-@pytest.mark.usefixtures("windows")
-def test_a_students_feedback_has_no_path_of_the_teachers():
-    exercise = find("tenants_and_cost")
-    wrong = re.sub(r"raise NotImplementedError.*", "raise ValueError", exercise.text("starter.py"))
-    grade = build_grade(run(exercise, wrong.encode(), Path("ada.py")), exercise)
-    assert ": jobkit check tenants_and_cost" in str(grade.report)
 
 
 def test_jupyters_terminal_on_windows_opens_where_those_paths_begin(tmp_path, monkeypatch):

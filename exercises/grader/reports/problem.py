@@ -34,18 +34,23 @@ MIN_STEPS = 5  # of a shortened trace, unless the check has named the steps that
 PRINTED_LINES_IF_SHORTENED = 2
 
 
-def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *, hints: bool) -> list[Line]:
+def build_problem_lines(
+    result: Result, exercise: Exercise, room: int | None, *, hints: bool, commands: bool = True
+) -> list[Line]:
     """Return the report lines about the first problem, shortened to `room` lines unless `room` is None.
 
-    The headline, the most important steps and the cause stay, even if they need more room.
+    The headline, the most important steps and the cause stay, even if they need more room. Without `commands`,
+    there is no advice on how to debug, which mostly names one.
     """
     check = result.reported_check
     if check is None:
         return [Line("There is nothing to check here.")]
 
     if check.verdict is Verdict.NOT_ATTEMPTED and not result.setback:
-        return _describe_unwritten_code(check, result, exercise, room, hints=hints)
+        return _describe_unwritten_code(check, result, exercise, room, hints=hints, commands=commands)
     wording = choose_wording(check, result, exercise, hints=hints)
+    if not commands:
+        wording = replace(wording, debugging="")
     if result.is_code_missing:
         advice = [*wrap_lines(wording.lead, "strong"), *wrap_lines(wording.without_the_page)]
         return [*wrap_lines(wording.headline, "bad"), Line(), *advice]
@@ -72,7 +77,7 @@ def build_problem_lines(result: Result, exercise: Exercise, room: int | None, *,
 
 
 def _describe_unwritten_code(
-    check: CheckResult, result: Result, exercise: Exercise, room: int | None, *, hints: bool
+    check: CheckResult, result: Result, exercise: Exercise, room: int | None, *, hints: bool, commands: bool
 ) -> list[Line]:
     if check.how == How.STUB_LEFT:
         return [*wrap_lines(check.reason, "strong"), *format_source_line(check.line, result.path)]
@@ -82,7 +87,7 @@ def _describe_unwritten_code(
     if not check.trace:  # it reached a stub, whose location says enough
         location = list(format_source_line(check.line, result.path))[:1]
         return [*above, *location, *first_step]
-    debugging = _wrap_indented(describe_debugging_if_written(check, result, exercise))
+    debugging = _wrap_indented(describe_debugging_if_written(check, result, exercise) if commands else "")
     return _fit(check, result, room, above, [*first_step, *debugging] if hints else [])
 
 

@@ -23,6 +23,7 @@ from exercises.grader.classroom.answer_code.cell_choice import choose_answer
 from exercises.grader.classroom.answer_code.cells import BadNotebookError
 from exercises.grader.classroom.answer_code.magics import (
     EXPORTED_NOTEBOOK_REASON,
+    convert_cell_to_python,
     is_exported_notebook,
     strip_magics,
 )
@@ -37,18 +38,22 @@ from exercises.grader.classroom.answer_code.required_code import (
     list_required_functions,
     list_required_names,
 )
-from exercises.grader.classroom.answer_code.trimming import blank_unneeded_statements
+from exercises.grader.classroom.answer_code.trimming import SILENT_PRINT, blank_unneeded_statements
 from exercises.grader.classroom.downloads.download import is_notebook
-from exercises.grader.classroom.downloads.spelling import fold_to_alnum
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_spaces
 from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label, narrow_to_tasks
 from exercises.grader.classroom.grading.failure_causes import (
     describe_load_failure,
     describe_missing_dependency,
     describe_why_code_never_ran,
 )
-from exercises.grader.classroom.grading.from_result import build_grade
+from exercises.grader.classroom.grading.from_result import build_grade, redact_hidden_checks
 from exercises.grader.classroom.grading.record import Grade, build_error_grade
+from exercises.grader.classroom.learner_work.answer_files import read_python_source
+from exercises.grader.classroom.owners.brightspace_layout import BRIGHTSPACE_NAME
+from exercises.grader.classroom.owners.layouts import BLACKBOARD_NAME, CANVAS_NAME, MOODLE_NAME
 from exercises.grader.judging import provenance, runner
+from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import EncodingError, source_of
 from exercises.grader.judging.catalogue import Exercise, load, scale_time_limits
 from exercises.grader.judging.copies import dump_normalized_tree
@@ -88,14 +93,54 @@ def grade(
         seed: The seed for hidden inputs and for the answer's random numbers.
         helpers: The learner's modules that it imports, by their paths.
     """
+    name = _read_own_file_name(file)
+    helper_code = [
+        (path, read_python_source(PurePosixPath(path), text)) for path, text in (helpers or {}).items()
+    ]
+    text = read_python_source(file, content)
     try:
         notebook = Notebook(exercise, content) if is_notebook(file.name) else None
         script = "" if notebook else strip_magics(source_of(content))
-        modules = {name: source_of(text, name) for name, text in (helpers or {}).items()}
+        modules = {path: source_of(module, path) for path, module in (helpers or {}).items()}
     except (BadNotebookError, EncodingError) as problem:
-        return build_error_grade(exercise, str(file), str(problem))
-    grader = _Grader(exercise, file, seed, modules)
-    return grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
+        made = build_error_grade(exercise, name, str(problem))
+    else:
+        grader = _Grader(exercise, PurePosixPath(name), seed, modules)
+        version = grader.grade_notebook(notebook) if notebook else grader.grade_script(script)
+        made = grader.explain(version)
+        if notebook:
+            text = version.text
+    # A notebook's JSON can hold half of a surrogate pair, which no page can.
+    code = [(name, text.encode("utf-8", "replace").decode()), *helper_code]
+    return replace(made, file=str(file), code=tuple((path, source) for path, source in code if source))
+
+
+def _read_own_file_name(file: PurePosixPath) -> str:
+    """Return a file's name without what a course system has put before it, such as a student's name."""
+    for pattern in (MOODLE_NAME, BLACKBOARD_NAME, BRIGHTSPACE_NAME, CANVAS_NAME):
+        if match := pattern.fullmatch(normalize_spaces(file.name)):
+            return match["file"] or file.name
+    return file.name
+
+
+@dataclass(frozen=True, slots=True)
+class _Version:
+    """One graded version of a submission's code.
+
+    `source` has run. `text` has the same lines as the student wrote them. The other texts are a `Grade`'s.
+    """
+
+    result: Result
+    source: str
+    text: str
+    likeness: str = ""
+    note: str = ""
+    flag: str = ""
+    problem: str = ""
+
+    @property
+    def points(self) -> int:
+        return 0 if self.problem else self.result.points
 
 
 class _NotebookOrigin(NamedTuple):
@@ -109,6 +154,7 @@ class _Repair(NamedTuple):
     """A modified version of an answer's code, with a note for the teacher in case that version counts."""
 
     source: str
+    text: str
     note: str
 
 
@@ -125,17 +171,25 @@ class _Grader:
     modules: Mapping[str, str]
     _results: dict[str, Result] = field(default_factory=dict)
 
-    def grade_script(self, source: str) -> Grade:
+    def explain(self, version: _Version) -> Grade:
+        """Return the grade of the version that counts, with its report."""
+        if version.problem:
+            made = build_error_grade(self.exercise, str(self.file), version.problem)
+        else:
+            made = build_grade(version.result, self.exercise, Answer(version.source, self.file, self.modules))
+        return replace(made, likeness=version.likeness, note=version.note, flag=version.flag)
+
+    def grade_script(self, source: str) -> _Version:
         """Grade the text of a .py file."""
-        script_grade = self._grade_text(source, None)
+        script_grade = self._grade_text(source, source, None)
         # The script can define the class too, but the answer that the learner checked is in the magic.
-        if is_exported_notebook(source) and not script_grade.passed:
+        if is_exported_notebook(source) and not script_grade.result.passed:
             return replace(
                 script_grade, note="", flag=f"The answer in this file never ran: {EXPORTED_NOTEBOOK_REASON}."
             )
         return script_grade
 
-    def grade_notebook(self, notebook: Notebook) -> Grade:
+    def grade_notebook(self, notebook: Notebook) -> _Version:
         """Grade each answer in a notebook, and return the grade of the answer that counts."""
         grades = {answer: self._grade_with_other_cells(notebook, answer) for answer in notebook.answers}
         points = {answer: grade.points for answer, grade in grades.items()}
@@ -152,20 +206,23 @@ class _Grader:
             return replace(chosen, flag=f"{chosen.note} The answer may be in cell {cell.number}{kind}.")
         return replace(chosen, note=f"{choice.note} {chosen.note}".strip(), flag=choice.flag or chosen.flag)
 
-    def _grade_with_other_cells(self, notebook: Notebook, answer: CellAnswer) -> Grade:
+    def _grade_with_other_cells(self, notebook: Notebook, answer: CellAnswer) -> _Version:
         """Grade a notebook's answer both alone and together with the cells that extend it.
 
         Return the combined grade if it's higher. On a tie, return it only if one of those cells modifies the
         answer's class.
         """
         origin = _NotebookOrigin(notebook, answer)
-        alone = self._grade_text(answer.source, origin)
+        is_one_cell = answer.source == convert_cell_to_python(answer.cell.text)
+        text = answer.cell.text if is_one_cell else answer.source
+        alone = self._grade_text(answer.source, text, origin)
         extended = extend_with_other_cells(notebook, answer)
         has_patch = is_patched_by_later_cell(notebook, answer)
-        if extended is None or (alone.passed and not has_patch):
+        if extended is None or (alone.result.passed and not has_patch):
             return alone
 
-        whole = self._grade_text(extended, origin)
+        added_lines = extended.removesuffix(SILENT_PRINT).split("\n")[text.count("\n") + 1 :]
+        whole = self._grade_text(extended, "\n".join([text, *added_lines]), origin)
         if whole.points > alone.points:
             return replace(
                 whole,
@@ -180,7 +237,7 @@ class _Grader:
             return replace(alone, flag=flag)
         return whole
 
-    def _grade_text(self, source: str, origin: _NotebookOrigin | None) -> Grade:
+    def _grade_text(self, source: str, text: str, origin: _NotebookOrigin | None) -> _Version:
         """Grade an answer's source, and retry with a repaired version if it can't run.
 
         The repair removes unneeded code, or adds the notebook cells that the answer needs.
@@ -188,29 +245,31 @@ class _Grader:
         The retry counts only if it earns more points. `origin` is None for a .py file.
         """
         exercise = self.exercise
-        for text in (source, *self.modules.values()):
-            if objection := provenance.find_borrowed_code(exercise, text):
+        for code in (source, *self.modules.values()):
+            if objection := provenance.find_borrowed_code(exercise, code):
                 # `runner.run` would give 0 points for this. As a problem, it reaches the teacher.
-                return build_error_grade(exercise, str(self.file), objection[0])
+                return _Version(Result(exercise.id, str(self.file), ()), source, text, problem=objection[0])
 
         source, note = _alias_misspelled_names(exercise, source)
-        result = self._run_checks(source)
-        if repair := self._try_to_repair_source(source, result, origin):
+        version = _Version(self._run_checks(source), source, text, note=note)
+        if repair := self._try_to_repair_source(version, origin):
             second_result = self._run_checks(repair.source)
-            if second_result.points > result.points:
-                result = second_result
-                note = repair.note
+            if second_result.points > version.points:
+                version = _Version(second_result, repair.source, repair.text, note=repair.note)
 
-        if origin and (error := _describe_error_of_cell_alone(result, origin)):
+        if origin and (error := _describe_error_of_cell_alone(version.result, origin)):
             problem = f"The answer cell doesn't run by itself, so try the notebook in Jupyter. {error}"
-            return build_error_grade(exercise, result.path, problem)
+            return replace(version, note="", problem=problem)
 
-        return self._build_grade(result, source, note)
+        return self._add_remarks(version, source)
 
-    def _build_grade(self, result: Result, source: str, note: str) -> Grade:
-        """Convert a check result into a grade, with a flag for the teacher if the points may be unfair."""
+    def _add_remarks(self, version: _Version, source: str) -> _Version:
+        """Add a note, and a flag for the teacher if the points may be unfair. `source` is without a repair."""
         exercise = self.exercise
-        flag = describe_missing_dependency(result)
+        result = version.result
+        visible = redact_hidden_checks(result, exercise)  # students can read these remarks
+        note = version.note
+        flag = describe_missing_dependency(result, visible)
         if not result.points and has_starter_shape(exercise, source):
             note = UNCHANGED_STARTER_NOTE
         elif not result.points and is_copy_without_new_methods(exercise, source):
@@ -218,22 +277,20 @@ class _Grader:
         elif _implements_only_earlier_tasks(exercise, source, result):
             note = f"The code doesn't implement {format_tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:
-            flag = describe_why_code_never_ran(result)
-        return replace(
-            build_grade(result, exercise),
-            likeness=hash_code_structure(exercise, source),
-            note=note or describe_load_failure(result),
-            flag=flag,
-        )
+            flag = describe_why_code_never_ran(result, visible)
+        likeness = hash_code_structure(exercise, source)
+        if not note and describe_load_failure(result):
+            note = visible.checks[0].reason
+        return replace(version, likeness=likeness, note=note, flag=flag)
 
-    def _try_to_repair_source(
-        self, source: str, result: Result, origin: _NotebookOrigin | None
-    ) -> _Repair | None:
+    def _try_to_repair_source(self, version: _Version, origin: _NotebookOrigin | None) -> _Repair | None:
         """Return a repaired version of the code if the answer failed to run to its end, or else None."""
+        source = version.source
+        result = version.result
         if origin and _describe_error_of_cell_alone(result, origin):
             note = "The answer was graded together with the code that it needs from the notebook's other cells."
             whole = join_sources([join_other_cells(origin.notebook, origin.answer), source])
-            return _Repair(blank_unneeded_statements(self.exercise, whole), note)
+            return _Repair(blank_unneeded_statements(self.exercise, whole), whole, note)
 
         failure = describe_load_failure(result)
         is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
@@ -246,7 +303,7 @@ class _Grader:
             else "with non-breaking spaces replaced by normal spaces"
         )
         note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
-        return _Repair(blank_unneeded_statements(self.exercise, with_plain_spaces), note)
+        return _Repair(blank_unneeded_statements(self.exercise, with_plain_spaces), version.text, note)
 
     def _run_checks(self, source: str) -> Result:
         if source not in self._results:
