@@ -377,15 +377,15 @@ def test_a_disguised_copy_of_the_kits_solution_is_noticed_and_a_starter_is_not(e
         SubmittedAnswer(("ada",), disguised(exercise.text("solution.py"))),
         *(SubmittedAnswer((n,), starter) for n in "bc"),
     ]
-    assert find_similar_answers(exercise, answers).whose == {"ada": "the kit's solution"}
+    assert find_similar_answers(exercise, answers).whose == {"ada": "the exercise's solution"}
 
 
 def test_a_disguised_copy_of_a_classmate_is_noticed_and_a_group_is_no_copy():
     mine = [SubmittedAnswer(("ada", "al"), RIGHT), SubmittedAnswer(("cy",), EXERCISE.text("solution.py"))]
-    assert find_similar_answers(EXERCISE, mine).whose == {"cy": "the kit's solution"}
+    assert find_similar_answers(EXERCISE, mine).whose == {"cy": "the exercise's solution"}
     assert find_similar_answers(EXERCISE, mine).groups == [SimilarityGroup(("cy",), has_the_kits=True)]
     found = find_similar_answers(EXERCISE, [*mine, SubmittedAnswer(("bo",), disguised(RIGHT))])
-    assert found.whose == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the kit's solution"}
+    assert found.whose == {"ada": "bo", "al": "bo", "bo": "ada, al", "cy": "the exercise's solution"}
     assert found.groups == [
         SimilarityGroup(("ada", "al", "bo"), has_the_kits=False),
         SimilarityGroup(("cy",), has_the_kits=True),

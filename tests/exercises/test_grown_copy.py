@@ -149,7 +149,7 @@ def test_only_what_part_two_adds_is_compared():
     def accused(source, grown_from=""):
         return set(
             find_similar_answers(
-                PART_TWO, [SubmittedAnswer((name,), source, grown_from) for name in ("ada", "bo")]
+                PART_TWO, [SubmittedAnswer((name,), f"{source}# {name}", grown_from) for name in ("ada", "bo")]
             ).whose
         )
 

@@ -133,7 +133,7 @@ def test_the_obvious_first_try_is_like_nobodys_work():
     assert (
         find_similar_answers(
             find("resumable_import"),
-            [SubmittedAnswer(("ada",), first_try), SubmittedAnswer(("bo",), first_try)],
+            [SubmittedAnswer(("ada",), first_try), SubmittedAnswer(("bo",), f"{first_try}# mine")],
         ).whose
         == {}
     )

@@ -5,12 +5,15 @@ statement_bags.py), and the starter's statements don't count.
 A match is no proof, and changes no points.
 """
 
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
+from exercises.grader.classroom.answer_code.required_code import has_starter_shape, is_unchanged_starter
 from exercises.grader.classroom.grading.statement_bags import (
     Bag,
+    StatementOccurrence,
     build_statement_bag,
     count_statements,
     count_tokens,
@@ -19,10 +22,10 @@ from exercises.grader.classroom.grading.statement_bags import (
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.stubs import is_copy_without_new_methods
 
-# Answers below either of these sizes aren't compared. One that is hardly begun would be part of any other.
+# Answers below either of these sizes only match identical ones. One that is hardly begun is part of any other.
 MIN_SHARE_OF_SOLUTION = 0.6  # of the kit's shortest solution
 MIN_TOKENS = 60  # about five statements; so few can be the same without copying
-KIT = "the kit's solution"
+KIT = "the exercise's solution"  # which can be a teacher's
 MAX_LISTED_CLASSMATES = 3  # classmates in one message
 
 
@@ -62,7 +65,7 @@ class Similarities:
     not_compared: list[str]
 
 
-def find_similar_answers(exercise: Exercise, answers: Iterable[SubmittedAnswer]) -> Similarities:
+def find_similar_answers(exercise: Exercise, answers: Sequence[SubmittedAnswer]) -> Similarities:
     """Find the answers that resemble a classmate's answer or one of the kit's solutions."""
     starter = count_statements(exercise.text("starter.py"))
     if origin := exercise.origin:  # what the earlier exercise asks for is compared there
@@ -73,10 +76,14 @@ def find_similar_answers(exercise: Exercise, answers: Iterable[SubmittedAnswer])
 
     answers_by_bag: dict[Bag, list[SubmittedAnswer]] = {}
     not_compared: list[str] = []
+    copies = Counter(answer.source for answer in answers)
     for answer in answers:
         bag = build_statement_bag(answer.source, starter | count_statements(answer.grown_from))
         if count_tokens(bag) >= min_weight and not is_copy_without_new_methods(exercise, answer.source):
             answers_by_bag.setdefault(bag, []).append(answer)
+        elif copies[answer.source] > 1 and _has_own_work(exercise, answer.source):
+            whole_text = frozenset([StatementOccurrence((answer.source,), 0)])  # only the same text shares it
+            answers_by_bag.setdefault(whole_text, []).append(answer)
         else:
             not_compared += answer.learners
 
@@ -88,10 +95,15 @@ def find_similar_answers(exercise: Exercise, answers: Iterable[SubmittedAnswer])
     )
 
 
+def _has_own_work(exercise: Exercise, source: str) -> bool:
+    tests = (has_starter_shape, is_unchanged_starter, is_copy_without_new_methods)
+    return bool(source.strip()) and not any(is_starter(exercise, source) for is_starter in tests)
+
+
 def _describe_similarity_by_learner(
     answers_by_bag: Mapping[Bag, list[SubmittedAnswer]], similar_to: Mapping[Bag, set[Bag]], solutions: set[Bag]
 ) -> dict[str, str]:
-    """Return whose work each learner's answer resembles, like "the kit's solution, Ada, Bo, Cy and 2 more"."""
+    """Return whose work each learner's answer resembles, like "Ada, Bo, Cy and 2 more"."""
     descriptions: dict[str, str] = {}
     for bag, answers in answers_by_bag.items():
         everybody = _list_learners(similar_to[bag], answers_by_bag)
