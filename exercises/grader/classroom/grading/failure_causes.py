@@ -1,4 +1,4 @@
-"""Explains why an answer couldn't run, so that such an answer isn't simply given 0 points.
+"""Explains why an answer couldn't run or has lost most of its points, so that it isn't simply given a grade.
 
 single.py uses these texts to decide on a second try, and as flags for the teacher. Each function returns "" if
 its cause doesn't apply. Students can read a flag, so it quotes only `visible`, which is the result without the
@@ -8,7 +8,9 @@ hidden checks' inputs.
 import re
 import sys
 
-from exercises.grader.judging.records import UNREADABLE, Result, Verdict
+from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.records import FAILING_VERDICTS, UNREADABLE, Result, Verdict
+from exercises.grader.judging.stubs import STUB, find_last_started_task, has_code_for_task
 
 MISSING_IMPORT_OR_FILE = re.compile(
     r"(ModuleNotFoundError|ImportError|FileNotFoundError): .*|AttributeError: module .*"
@@ -50,3 +52,45 @@ def describe_why_code_never_ran(result: Result, visible: Result) -> str:
     if not any(check.verdict in {Verdict.PASS, Verdict.FAIL, Verdict.STOPPED} for check in result.checks):
         return f"No check could run the code, so 0 points isn't a real grade. {why}"
     return ""
+
+
+def describe_costly_slip(result: Result, exercise: Exercise, source: str) -> str:
+    """Return a message for the teacher if one mistake may have cost most of the points, or else ""."""
+    first = next((check for check in result.checks if check.verdict in FAILING_VERDICTS), None)
+    if first is None:
+        return ""
+
+    kind, _, _circumstance = first.how.partition(", ")
+    tasks = _list_written_tasks(result, exercise, source)
+    cost = 0
+    for check in result.checks:
+        fails_alike = check.verdict is first.verdict and check.how.startswith(kind)
+        if check.task in tasks and (fails_alike or check.verdict is Verdict.SKIPPED):
+            cost += check.points
+    if 2 * cost <= result.possible:
+        return ""
+    return (
+        f"A single mistake may have cost {cost} of {result.possible} points. The check {first.name} fails, "
+        "and others fail in the same way or were skipped."
+    )
+
+
+def _list_written_tasks(result: Result, exercise: Exercise, source: str) -> list[int]:
+    """Return the numbers of the tasks for which the source may have code.
+
+    Some tasks leave no sign in the source. They count only if the basics fail, because an answer that passes
+    those can simply be a first try.
+    """
+    passed = result.list_checks_with_verdict(Verdict.PASS)
+    do_basics_work = result.checks[0].name in passed and exercise.happy_path in passed
+    stubs = set(map(int, STUB.findall(exercise.text("starter.py"))))
+    with_code = [task.number for task in exercise.tasks if has_code_for_task(exercise, source, task.number)]
+    last_begun = max([find_last_started_task(exercise, source), *with_code])
+
+    numbers = []
+    for task in exercise.tasks:
+        would_leave_sign = task.code_has or task.uses or task.number in stubs
+        if task.number > last_begun and (would_leave_sign or do_basics_work):
+            break
+        numbers.append(task.number)
+    return numbers

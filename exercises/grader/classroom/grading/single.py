@@ -43,6 +43,7 @@ from exercises.grader.classroom.downloads.download import is_notebook
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum, normalize_spaces
 from exercises.grader.classroom.grading.assigned_tasks import format_tasks_label, narrow_to_tasks
 from exercises.grader.classroom.grading.failure_causes import (
+    describe_costly_slip,
     describe_load_failure,
     describe_missing_dependency,
     describe_why_code_never_ran,
@@ -173,11 +174,17 @@ class _Grader:
 
     def explain(self, version: _Version) -> Grade:
         """Return the grade of the version that counts, with its report."""
+        exercise = self.exercise
+        flag = version.flag
         if version.problem:
-            made = build_error_grade(self.exercise, str(self.file), version.problem)
+            made = build_error_grade(exercise, str(self.file), version.problem)
         else:
-            made = build_grade(version.result, self.exercise, Answer(version.source, self.file, self.modules))
-        return replace(made, likeness=version.likeness, note=version.note, flag=version.flag)
+            made = build_grade(version.result, exercise, Answer(version.source, self.file, self.modules))
+            if not flag and version.likeness:  # the starter has none
+                flag = describe_costly_slip(
+                    version.result, exercise, join_sources([version.source, *self.modules.values()])
+                )
+        return replace(made, likeness=version.likeness, note=version.note, flag=flag)
 
     def grade_script(self, source: str) -> _Version:
         """Grade the text of a .py file."""

@@ -54,18 +54,22 @@ class HandIn:
         has_no_answer = not any(self.findings[upload.path].exercises for upload in self.uploads)
 
         flags = []
+        unlikely = []
         for upload in self.uploads:
             finding = self.findings[upload.path]
             if upload.path in self.used or finding.is_answer_or_support_file:
                 continue
             flag = f"Handed in, not graded: {upload.path}: {finding.why_not}."
-            if has_no_answer:
-                return [flag]  # one is enough: the learner's row lists the other files
-            if finding.could_be_work or unanswered.intersection(
-                self.recogniser.list_exercises_in_path(upload.own_path)
+            named = self.recogniser.list_exercises_in_path(upload.own_path)
+            if (
+                finding.could_be_work
+                or (has_no_answer and finding.holds_work_on)
+                or unanswered.intersection(named)
             ):
                 flags.append(flag)
-        return flags
+            elif has_no_answer:
+                unlikely.append(flag)
+        return flags or unlikely[:1]  # one is enough: the learner's row lists the other files
 
     def flag_wrong_exercise(self) -> list[str]:
         """Return a warning about the first file that seems to answer the wrong exercise, or an empty list.
@@ -143,11 +147,12 @@ class HandIn:
         return []
 
     def flag_unclear_exercise(self) -> list[str]:
-        """Flag the first file that fits several assigned exercises, and doesn't say which it answers."""
+        """Flag the first file that fits several possible exercises, and doesn't say which it answers."""
         for upload in self.uploads:
             finding = self.findings[upload.path]
-            others = [name for name in finding.may_answer if name in self.assigned]
+            others = [name for name in finding.may_answer if name in self.only or not self.only]
             if others:
-                taken_for, other = shorten_exercise_id(finding.exercises[0]), shorten_exercise_id(others[0])
+                taken_for = shorten_exercise_id(finding.exercises[0])
+                other = " or ".join(map(shorten_exercise_id, others))
                 return [f"{upload.path} is graded as {taken_for}, but it may be the answer to {other}."]
         return []

@@ -21,6 +21,8 @@ from exercises.grader.classroom.learner_work.helper_modules import find_helper_m
 from exercises.grader.classroom.owners.learners import AlternativeAnswer, Learner, SortedDownload, Submission
 from exercises.grader.classroom.owners.uploads import Upload
 
+MAX_LISTED_FILES = 5  # in one flag; the learner's row lists them all
+
 
 @dataclass(frozen=True, slots=True)
 class DownloadFacts:
@@ -194,9 +196,8 @@ def _record_unchosen_files(
 
     unidentified = [upload.path for upload in uploads if not findings[upload.path].is_answer_or_support_file]
     if choice.best.is_starter and unidentified:
-        learner.flags.append(
-            f"{path} is {choice.best.starter_description}. The answer may be in {unidentified[0]}."
-        )
+        places = " or ".join(map(str, unidentified[:MAX_LISTED_FILES]))
+        learner.flags.append(f"{path} is {choice.best.starter_description}. The answer may be in {places}.")
 
 
 def _find_imported_helpers(
