@@ -151,14 +151,6 @@ class _NotebookOrigin(NamedTuple):
     answer: CellAnswer
 
 
-class _Repair(NamedTuple):
-    """A modified version of an answer's code, with a note for the teacher in case that version counts."""
-
-    source: str
-    text: str
-    note: str
-
-
 @dataclass(slots=True)
 class _Grader:
     """Grades versions of one submission's code, all with the same seed and helper modules.
@@ -259,10 +251,9 @@ class _Grader:
 
         source, note = _alias_misspelled_names(exercise, source)
         version = _Version(self._run_checks(source), source, text, note=note)
-        if repair := self._try_to_repair_source(version, origin):
-            second_result = self._run_checks(repair.source)
-            if second_result.points > version.points:
-                version = _Version(second_result, repair.source, repair.text, note=repair.note)
+        repaired = self._grade_repaired_version(version, origin)
+        if repaired and repaired.points > version.points:
+            version = repaired
 
         if origin and (error := _describe_error_of_cell_alone(version.result, origin)):
             problem = f"The answer cell doesn't run by itself, so try the notebook in Jupyter. {error}"
@@ -285,32 +276,30 @@ class _Grader:
             note = f"The code doesn't implement {format_tasks_label(exercise.only_tasks)} yet."
         elif not flag and not result.points:
             flag = describe_why_code_never_ran(result, visible)
-        likeness = hash_code_structure(exercise, source)
         if not note and describe_load_failure(result):
             note = visible.checks[0].reason
-        return replace(version, likeness=likeness, note=note, flag=flag)
+        return replace(version, likeness=hash_code_structure(exercise, source), note=note, flag=flag)
 
-    def _try_to_repair_source(self, version: _Version, origin: _NotebookOrigin | None) -> _Repair | None:
-        """Return a repaired version of the code if the answer failed to run to its end, or else None."""
-        source = version.source
-        result = version.result
-        if origin and _describe_error_of_cell_alone(result, origin):
+    def _grade_repaired_version(self, version: _Version, origin: _NotebookOrigin | None) -> _Version | None:
+        """Grade a repaired version of the code if the answer failed to run to its end, or else return None."""
+        failure = describe_load_failure(version.result)
+        verdicts = {check.verdict for check in version.result.checks}
+        text = version.text
+        if origin and _describe_error_of_cell_alone(version.result, origin):
             note = "The answer was graded together with the code that it needs from the notebook's other cells."
-            whole = join_sources([join_other_cells(origin.notebook, origin.answer), source])
-            return _Repair(blank_unneeded_statements(self.exercise, whole), whole, note)
-
-        failure = describe_load_failure(result)
-        is_cut_short = any(check.verdict in {Verdict.STOPPED, Verdict.INCONCLUSIVE} for check in result.checks)
-        if not failure and not is_cut_short:
+            source = text = join_sources([join_other_cells(origin.notebook, origin.answer), version.source])
+        elif failure or verdicts & {Verdict.STOPPED, Verdict.INCONCLUSIVE}:
+            source = version.source.replace("\u00a0", " ")  # a pasted no-break space is a syntax error
+            how = (
+                "without its print calls and the code around the answer"
+                if source == version.source
+                else "with non-breaking spaces replaced by normal spaces"
+            )
+            note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
+        else:
             return None
-        with_plain_spaces = source.replace("\u00a0", " ")  # a pasted no-break space is a syntax error
-        how = (
-            "without its print calls and the code around the answer"
-            if with_plain_spaces == source
-            else "with non-breaking spaces replaced by normal spaces"
-        )
-        note = f"Graded {how}. As handed in: {failure or 'It was stopped.'}"
-        return _Repair(blank_unneeded_statements(self.exercise, with_plain_spaces), version.text, note)
+        source = blank_unneeded_statements(self.exercise, source)
+        return _Version(self._run_checks(source), source, text, note=note)
 
     def _run_checks(self, source: str) -> Result:
         if source not in self._results:
