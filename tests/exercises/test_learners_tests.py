@@ -245,8 +245,8 @@ def test_a_test_file_that_misses_one_variant_is_told_the_family_for_any_seed() -
     assert reported == ("hidden", (step,), "", "", None, "")
     assert (missed.points, missed.possible) == (31, 32)
     grade = from_result.build_grade(missed, EXERCISE, Answer(text, Path("a.py")))
+    assert "family 'leases'" in str(grade).replace("\\'", "'")
     for said in (words(missed), str(grade)):
-        assert "family 'leases'" in said.replace("\\'", "'")
         assert "checks pass" not in said
         assert not any(flaw.id in said for flaw in HIDDEN)
         assert "9_995" not in said

@@ -242,7 +242,8 @@ def test_work_that_never_ran_gets_no_silent_zero(text):
 
 def test_work_that_ran_and_failed_gets_its_zero():
     made = grade(EXERCISE, PATH, RIGHT.replace("return name", "return 7").encode(), 0)
-    assert (made.points, made.flag, made.problem) == (0, "", "")
+    assert (made.points, made.problem) == (0, "")
+    assert made.flag.startswith("A single mistake may have cost 12 of 12 points.")
 
 
 def test_a_last_cell_with_only_a_part_of_the_class_is_for_the_teacher():
