@@ -213,6 +213,9 @@ def _grade_submissions(plan: GradingPlan, options: GradeOptions, exercises: Mapp
     else:
         _require_isolation(pool, [exercises[name] for name in download.assigned])
         say("Students' code runs isolated by bubblewrap, with no access to the network or to your files.")
+    for name in download.assigned:
+        if exercises[name].is_handout:
+            warn(f"{exercises[name].short} has no solution.py, so copies of the solution aren't recognized.")
     make_private_folder(plan.folder)  # now, so that a wrong --out doesn't cost the grading
 
     run = ClassRun(download, exercises, pool, plan.earlier_records)

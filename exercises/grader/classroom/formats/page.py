@@ -31,6 +31,7 @@ from exercises.grader.classroom.grading.record import (
     Record,
     format_points,
 )
+from exercises.grader.classroom.grading.similarity import KIT
 from exercises.grader.judging.records import Verdict
 from exercises.syntax import split_lines
 
@@ -266,7 +267,7 @@ def _build_similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
     names = {record.label: record.full_name for record in course.records}
     for group in course.groups.get(exercise_id, ()):
         links = [LearnerLink(names.get(label, label), course.pages.get(label, "")) for label in group.learners]
-        yield links, "the kit's solution" if group.has_the_kits else "each other"
+        yield links, KIT if group.has_the_kits else "each other"
 
 
 def _build_review_rows(course: Course) -> Iterator[Row]:

@@ -68,11 +68,11 @@ class Similarities:
 def find_similar_answers(exercise: Exercise, answers: Sequence[SubmittedAnswer]) -> Similarities:
     """Find the answers that resemble a classmate's answer or one of the kit's solutions."""
     starter = count_statements(exercise.text("starter.py"))
-    if origin := exercise.origin:  # what the earlier exercise asks for is compared there
+    if (origin := exercise.origin) and not origin.is_handout:  # its part is compared there
         starter |= count_statements(origin.text("solution.py"))
-    paths = (exercise.folder / "solution.py", *exercise.list_alternative_solutions())
+    paths = exercise.list_solutions()
     solutions = {build_statement_bag(path.read_text(encoding="utf-8"), starter) for path in paths}
-    min_weight = max(MIN_SHARE_OF_SOLUTION * min(map(count_tokens, solutions)), MIN_TOKENS)
+    min_weight = max(MIN_SHARE_OF_SOLUTION * min(map(count_tokens, solutions), default=0), MIN_TOKENS)
 
     answers_by_bag: dict[Bag, list[SubmittedAnswer]] = {}
     not_compared: list[str] = []
