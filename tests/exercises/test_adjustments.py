@@ -58,7 +58,7 @@ def read(content, scales=(SCALE,)):
     [
         HEADINGS + '"Quill, Ada",7.5,,\nWei Li,,,\nZoë Tesk,,-2,"Late, sorry"\n',
         "\ufeffstudent;points (out of 10);change;comment\r\nQuill, Ada;7,5;;\r\nZoë Tesk;;-2;Late, sorry\r\n",
-        "Week 1;;;\n;;;\nStudent;Points;Change;Comment\nAda Quill;7,50;;\n;;;\nzoe tesk;;\u22122,00;Late, sorry\n",
+        "Week 1\n;;;\nStudent;Points;Change;Comment\nAda Quill;7,50;;\n;;;\nzoe tesk;;\u22122,00;Late, sorry\n",
         "sep=;\nstudent;comment;change;points;why\n101;;;7,5;mine\nTesk, Zoë;Late, sorry;'-2;;\n",
         "student\tpoints\tchange\tcomment\nada@example.edu\t7.5\nZoë Tesk \t\t- 2\tLate, sorry".encode(
             "utf-16"

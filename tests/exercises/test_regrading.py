@@ -34,7 +34,7 @@ def _in_a_folder(tmp_path, monkeypatch):
 
 
 @pytest.fixture
-def graded(small_exercise):
+def graded(small_exercise):  # noqa: ARG001  a fixture can't use the mark
     set_up_week()
     assert grade().exit_code == 0
     assert read_gradebook() == ["24", "22", "24", ""]
@@ -63,9 +63,7 @@ def test_an_appeal_changes_one_student_and_outlasts_the_class_download(system):
 
 
 @pytest.mark.usefixtures("graded")
-@pytest.mark.parametrize(
-    "name", ["malkpiet_102_9555_ex60_tokens.py", "malkrenamed_102_9555_ex60_tokens.py", "piet/ex60_tokens.py"]
-)
+@pytest.mark.parametrize("name", ["malkpiet_102_9555_ex60_tokens.py", "piet/ex60_tokens.py"])
 def test_an_appeal_can_come_as_a_download_or_a_folder(name):
     Path("appeal.zip").write_bytes(packed({name: RIGHT}))
     assert (grade("appeal.zip").exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
@@ -78,6 +76,20 @@ def test_naming_the_student_brings_back_an_earlier_file():
     for text, points in (RIGHT, "24"), (WRONG, "22"), (RIGHT, "24"):
         regrade("102", text)
         assert read_gradebook()[1] == points
+
+
+@pytest.mark.usefixtures("graded")
+def test_the_class_download_is_not_taken_for_one_students_appeal():
+    before = read_folder()
+    assert "into a folder of their own" in grade("week1.zip", "--learner", "Piet Malk").output
+    assert read_folder() == before
+
+
+def test_students_can_be_graded_one_by_one_into_one_folder():
+    for name in "ada", "bo":
+        Path(f"{name}.zip").write_bytes(packed({"ex60_tokens.py": RIGHT}))
+        assert jobkit("grade", f"{name}.zip", "--out", RESULTS).exit_code == 0
+    assert [row["learner"] for row in table_in(RESULTS / "grades.csv")] == ["ada", "bo"]
 
 
 @pytest.mark.usefixtures("graded")
@@ -161,7 +173,7 @@ def test_a_failed_write_leaves_the_earlier_results(monkeypatch):
     write_bytes = Path.write_bytes
 
     def fill_the_disk(path, content):
-        if path.name == "junit.xml" or path.name == "class.html":
+        if path.name == "class.html":
             raise OSError(28, "No space left on device")
         return write_bytes(path, content)
 

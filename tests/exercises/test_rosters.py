@@ -435,7 +435,7 @@ def test_moodles_worksheet_says_who_is_late(tmp_path):
     filled(tmp_path, rows, files=files)
     assert [(row["id"], row["late"]) for row in table_in(tmp_path / "out/grades.csv")] == [
         ("1", ""),
-        ("2", "tenants_and_cost"),
+        ("2", "tenants_and_cost by 2 hours 5 mins"),
     ]
 
 

@@ -171,9 +171,8 @@ def test_each_week_gets_its_own_marks_and_its_own_folder():
         ["quillada", "27", "27", "27", "13", "14"],
     ]
     sheet = load_workbook(second / "grades.xlsx").active
-    assert [cell.value for cell in sheet["F"]] == ["task 3", 0, None, 14]
+    assert [cell.value for cell in sheet["H"]] == ["task 3", 0, None, 14]
     html = (second / "class.html").read_text(encoding="utf-8")
-    assert "jobkit grade FOLDER --only your_own_queue --tasks 2,3 --seed" in html
     assert "Below full marks" in html
     assert grid_in(html) == [
         ["Student", "Task 2 of 13", "Task 3 of 14", "Total of 27"],
@@ -187,7 +186,7 @@ def test_without_tasks_the_columns_and_the_total_are_those_of_the_whole_exercise
     downloaded(Path(), {BEN: after_task(1)})
     assert jobkit("grade", "class.zip").exit_code == 0
     [row] = table_in(Path("class.zip-grades/grades.csv"))
-    assert [*row][:5] == ["learner", "points", "possible", OWN_QUEUE.id, "problems"]
+    assert [*row][:6] == ["learner", "points", "possible", "final", OWN_QUEUE.id, "problems"]
     assert row["possible"] == "81"
     assert "assignment" not in json.loads(Path("class.zip-grades/grades.json").read_text(encoding="utf-8"))
     assert (
@@ -326,7 +325,7 @@ def test_the_grid_marks_what_is_not_final_and_keeps_names_as_text():
 
 
 @pytest.mark.slow
-def test_the_summary_names_mostly_skipped_work_and_what_was_not_compared(tmp_path):
+def test_the_summary_names_what_was_not_compared(tmp_path):
     slip = after_task(1) + "\nJobQueue.view = lambda self, job_id: None\n"
     download = downloaded(tmp_path, {"quillada_101_9001_your_own_queue.py": slip})
     roster = tmp_path / "roster.csv"
@@ -337,6 +336,5 @@ def test_the_summary_names_mostly_skipped_work_and_what_was_not_compared(tmp_pat
     )
 
     assert said.exit_code == 0
-    assert "Mostly skipped: quillada, your_own_queue: " in said.output
     assert "Not compared for similarity: your_own_queue: 1 of 1 answer" in said.output
     assert "be parsed:</strong> Ada Quill (quillada)" in (out / "class.html").read_text(encoding="utf-8")

@@ -1,4 +1,4 @@
-"""A class of three with a download and a gradebook from each course system, for the tests of a teacher's week."""
+"""A class of three with a download and a gradebook from each course system."""
 
 import csv
 import zipfile

@@ -130,7 +130,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     folder = options.out or source.with_name("-".join([source.name, "grades", *assignment.split()]))
     earlier = read_results(folder, assignment)
     rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
-    download = _group_files_by_learner(options, exercises, rosters)
+    download = _group_files_by_learner(options, exercises, rosters, is_regrade=bool(earlier.records))
 
     # The steps from here on add learners, flags and doubts to `download`.
     ownerless = {**earlier.ownerless, source.name.removesuffix(".zip"): tuple(download.doubts)}
@@ -197,7 +197,7 @@ def _require_same_scale(download: SortedDownload, earlier: Course, scales: Seque
 
 
 def _group_files_by_learner(
-    options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster]
+    options: GradeOptions, exercises: Mapping[str, Exercise], rosters: Sequence[Roster], *, is_regrade: bool
 ) -> SortedDownload:
     """Group the downloaded files into learners and submissions.
 
@@ -213,8 +213,11 @@ def _group_files_by_learner(
         only=assigned,
         is_enrolled=build_enrollment_check(rosters),
     )
-    if options.learner:
-        _flag_if_several_students(download, listing, exercises)
+    if options.learner and (doubt := _describe_several_students(download, listing, exercises)):
+        if is_regrade:  # the mixture would replace this student's results
+            raise ExerciseError(f"{doubt} To regrade one student, put their files into a folder of their own.")
+        for learner in download.learners.values():
+            learner.flags.append(doubt)
     show(class_report.describe_download(download, whole=options.dry_run))
     show(class_report.list_skipped_headings(rosters))
 
@@ -224,10 +227,10 @@ def _group_files_by_learner(
     return download
 
 
-def _flag_if_several_students(
+def _describe_several_students(
     download: SortedDownload, listing: DownloadListing, exercises: Mapping[str, Exercise]
-) -> None:
-    """Add a warning for the teacher if the files seem to come from several students.
+) -> str:
+    """Return a warning for the teacher if the files seem to come from several students, or else "".
 
     This is for --learner, which treats all files as one student's work. The guess is based on the file names.
     """
@@ -235,13 +238,12 @@ def _flag_if_several_students(
     # Outside a course system, a learner's own heap/ex51.py and list/ex52.py look like two people's too.
     is_answered_twice = any(count > 1 for count in by_names.counts.values())
     if len(by_names.learners) < 2 or (by_names.layout == PLAIN and not is_answered_twice):  # noqa: PLR2004
-        return
+        return ""
     first, second, *_ = by_names.learners
-    for learner in download.learners.values():
-        learner.flags.append(
-            f"These files may belong to several students, such as {first} and {second}, but --learner treats "
-            "them as one student's work. To grade a class, leave out --learner."
-        )
+    return (
+        f"These files may belong to several students, such as {first} and {second}, but --learner treats "
+        "them as one student's work. To grade a class, leave out --learner."
+    )
 
 
 def _build_no_submissions_error(folder: Path, download: SortedDownload) -> ExerciseError:

@@ -151,11 +151,11 @@ class Gradebook:
         """Flag each learner whose cell holds a word that may mean something, such as "excused" in Polish."""
         for column in self.columns:
             cells = {label: read_cell(self._rows[entry.row], column.index) for label, entry in entries.items()}
-            counts = Counter(cells.values())
+            counts = Counter(read_cell(row, column.index) for row in self._rows)
             for label, text in cells.items():
                 is_known = text in NO_GRADE or EXCUSED.match(text) or parse_points(text) is not None
                 # Blackboard marks all new work, in the course's language.
-                is_usual = text.casefold() == NEEDS_GRADING or counts[text] > max(len(cells) / 2, 2)
+                is_usual = text.casefold() == NEEDS_GRADING or counts[text] > max(len(cells) / 2, 1)
                 if not is_known and not (self.system == exports.BLACKBOARD and is_usual):
                     flag = f'The student\'s cell in "{column.title}" says "{text}", which points would replace.'
                     download.learners[label].flags.append(flag)

@@ -39,6 +39,8 @@ def join_earlier_results(
 
     # The roster says anew who handed in nothing.
     by_label = {record.label: record for record in earlier.records if record.has_work}
+    for label in _list_former_owners(download, earlier) - {record.label for record in records.values()}:
+        del by_label[label]
     download.learners = {label: _restore_learner(record) for label, record in by_label.items()}
     download.submissions = []
     for label, learner in arrivals.items():
@@ -93,6 +95,17 @@ def _find_records(
         if fitting in free:
             found[label] = free.pop(fitting)
     return found
+
+
+def _list_former_owners(download: SortedDownload, earlier: Course) -> set[str]:
+    """Return the labels of the records whose files have owners in the download, such as a team's members."""
+    if len(download.learners) < 2:  # noqa: PLR2004  then a path needn't name anybody
+        return set()
+    paths = {str(submission.path) for submission in download.submissions}
+    for learner in download.learners.values():
+        paths.update(map(str, learner.not_graded))
+    graded = [record for record in earlier.records if record.grades]
+    return {record.label for record in graded if paths.issuperset(grade.file for grade in record.grades)}
 
 
 def _identify(learner: Learner) -> tuple[str, str, str]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.downloads.spelling import fold_to_alnum
+from exercises.grader.classroom.downloads.spelling import fold_to_alnum, split_name
 from exercises.grader.classroom.owners.learners import Learner
 from exercises.grader.classroom.rosters.name_keys import build_name_keys, normalize_id
 
@@ -38,8 +38,9 @@ class StudentIndex:
         """Like `find`, but raise `ExerciseError` if `text` fits nobody."""
         if label := self.find(text):
             return label
-        similar = get_close_matches(text, [self.get_unique_name(label) for label in self._learners], n=1)
-        advice = f'Did you mean "{similar[0]}"?' if similar else "Write their whole name, or their id."
+        names = {" ".join(split_name(name)): name for name in map(self.get_unique_name, self._learners)}
+        similar = get_close_matches(" ".join(split_name(text)), names, n=1)
+        advice = f'Did you mean "{names[similar[0]]}"?' if similar else "Write their whole name, or their id."
         raise ExerciseError(f'There is no student "{text}" in this class. {advice}')
 
     def get_unique_name(self, label: str) -> str:

@@ -79,7 +79,11 @@ def read_candidate_tables(path: Path, *, strict: bool = False) -> list[Table]:
         raise ExerciseError(f"{path} isn't saved as UTF-8 or UTF-16. {HOW_TO_SAVE}") from None
     if "\0" in text:
         raise ExerciseError(not_a_table)
+    return _split_text(path, text, encoding, strict=strict)
 
+
+def _split_text(path: Path, text: str, encoding: str, *, strict: bool) -> list[Table]:
+    """Return a table for each separator."""
     newline = "\r\n" if "\r" in text else "\n"
     separators = SEPARATORS
     if hint := re.match(r'"?sep=(.)"?[\r\n]+', text):  # a first line like "sep=;", which Excel obeys
