@@ -99,7 +99,7 @@ def test_a_row_that_could_be_misread_stops_the_run(row, says):
 @pytest.mark.parametrize(
     ("content", "says"),
     [
-        ("student,pionts,comment\n101,7,\n", '"7" isn\'t in one of the columns'),
+        ("student,score,comment\n101,7,\n", '"7" isn\'t in one of the columns'),
         ("student,points,change,comment,points\n101,7,,,8\n", '"8" isn\'t in one of the columns'),
         ("student,points (out of 8)\n101,7\n", "out of 8, but this run's are out of 10"),
         ("101,7\n", "no row with the headings"),

@@ -426,7 +426,7 @@ def test_an_unknown_key_fails_the_verification_but_not_the_students(settings, na
         (
             "exercise.toml",
             "allow 900",
-            "alow 900",
+            "alow 900",  # codespell:ignore alow
             "must pass or fail refusals_are_free, but gets 'grader fault'",
         ),
         ("mutants.toml", "'now <= at'", "'now - 1 < at'", "counts_too_long can't be diagnosed with certainty"),

@@ -188,7 +188,7 @@ def test_without_tasks_the_columns_and_the_total_are_those_of_the_whole_exercise
     [row] = table_in(Path("class.zip-grades/grades.csv"))
     assert [*row][:6] == ["learner", "points", "possible", "final", OWN_QUEUE.id, "problems"]
     assert row["possible"] == "81"
-    assert "assignment" not in json.loads(Path("class.zip-grades/grades.json").read_text(encoding="utf-8"))
+    assert json.loads(Path("class.zip-grades/grades.json").read_bytes())["assignment"] == ""
     assert (
         "already contains the grades for whole exercises" in grade_week("1", "--out", "class.zip-grades").output
     )
