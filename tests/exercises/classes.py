@@ -73,6 +73,18 @@ class TenantQueue:
         return self.waiting.pop(0)
 """
 OTHER = ANSWER.replace("pop(0)", "pop()")
+# A right answer to the example that `jobkit new-exercise` writes.
+RATE_LIMIT = """
+class RateLimit:
+    def __init__(self, limit):
+        self.ends = [0] * limit
+
+    def allow(self, now):
+        is_free = self.ends[0] <= now
+        if is_free:
+            self.ends = self.ends[1:] + [now + 1000]
+        return is_free
+"""
 # The name of a learner's file in each layout.
 FILES = {
     "Canvas": lambda n, first, last: f"{''.join(filter(str.isalnum, last + first)).lower()}_{n}_9{n}_ex09.py",

@@ -2,6 +2,7 @@
 
 import json
 import os
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -88,6 +89,9 @@ def test_the_file_reads_the_same_however_it_was_saved(content):
         ("101,+2,,", "put it into the column change"),
         ("101,7,5,,", "more cells than there are headings"),
         ("101,7,5", "both points and a change"),
+        ("101,,,#NAME?", "an error from your spreadsheet"),
+        ("Li Wei;7.5;;ok", "There is no student"),
+        ("Li Wei 5", "There is no student"),
         ("101,,-1,5", "only a number"),
     ],
 )
@@ -164,6 +168,14 @@ def test_an_adjustment_settles_a_flag_unless_there_are_no_points(grades, points,
     assert Record.read(json.loads(json.dumps(marked.as_json()))).marks == marked.marks
 
 
+def test_a_row_for_one_column_settles_no_flag_in_another():
+    other = Scale("Other", ("newest_wins",), (12,), 5)
+    record = Record("ada", (GRADED, replace(GRADED, exercise="newest_wins", flag="It never ran.")))
+    rows = {("ada", SCALE): Adjustment(2, None, None, "Good.")}
+    assert add_marks(record, [SCALE, other], rows).needs_review
+    assert add_marks(record, [SCALE, other], rows | {("ada", other): Adjustment(3, 1, None, "")}).final == 6
+
+
 @pytest.mark.slow
 @pytest.mark.usefixtures("small_exercise")
 def test_every_file_has_the_adjusted_points_after_every_run():
@@ -177,12 +189,18 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     assert (row["points"], row["scaled to 24"], row["final"], row["comment"]) == ("11", "22", "20", "Late.")
     assert [cell.value for cell in load_workbook(RESULTS / "grades.xlsx").active[3][3:5]] == [22, 20]
     assert '<td class="number">22</td><td class="number">20</td>' in (RESULTS / "class.html").read_text("utf-8")
-    assert "20 of 24 points. The checks gave 22," in (RESULTS / "learners/malkpiet.html").read_text("utf-8")
+    assert "20 of 24 points. Your teacher has changed that from 22." in (
+        RESULTS / "learners/malkpiet.html"
+    ).read_text("utf-8")
     assert json.loads((RESULTS / "gradescope/malkpiet/results.json").read_bytes())["score"] == 10
     github = json.loads((RESULTS / "github/malkpiet.json").read_bytes())
     assert sum(test["score"] for test in github["tests"]) == 10
 
-    assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (0, ["24", "22", "7.5", "5"])
+    appeal = regrade("Piet Malk", RIGHT)
+    assert (appeal.exit_code, read_gradebook()) == (1, ["24", "22", "7.5", "5"])
+    assert "now has 24 computed points, but adjustments.csv still has a row" in appeal.stderr
+    assert "Orla" not in appeal.output.partition("Grading")[2]
+    assert grade().exit_code == 0
     assert (RESULTS / "adjustments.csv").read_bytes() == typed
 
     edit(RESULTS / "adjustments.csv", "7.5", "")
@@ -191,6 +209,8 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     adjust(["Nobody", "1", "", ""])
     before = read_folder()
     assert (grade().exit_code, read_folder()) == (2, before)
+    (RESULTS / "adjustments.csv").unlink()
+    assert "adjustments.csv is missing" in grade().output
 
 
 @pytest.mark.slow

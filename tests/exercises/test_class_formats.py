@@ -179,7 +179,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         "<strong>Late:</strong> ada: ex60 by 2 h</p>",
         'Late by one</td><td class="number">2</td><td>ada; <a',
         '<a href="learners/B%20%231.html">Bob &amp; Co</a></td>',
-        '<td>ada</td><td class="number">3 of 13</td><td>Task 2: Late is late &lt;/script&gt;',
+        '<td>ada</td><td class="number">3 of 13</td><td>&lt;/script&gt;',
         '<td>The first comes first.</td><td class="number">4 of 4</td><td>1</td>',
         '<td>It ends.</td><td class="number">0 of 3</td>',
         "<td>ada; zoe</td><td>each other</td></tr>",

@@ -52,7 +52,7 @@ def test_each_student_gets_their_own_report_and_nothing_of_a_classmate(system, f
     for (number, first, last), answer in ANSWERS.items():
         for own in first, last, answer.splitlines()[-1]:
             assert [reader for reader, text in reports.items() if own in text] == [number]
-    assert "20 of 24 points. The checks gave 22," in reports[102]
+    assert "20 of 24 points. Your teacher has changed that from 22." in reports[102]
     assert ("Use <= here." if system == "Canvas" else "Use &lt;= here.") in reports[102]
     assert "Task 2" in reports[102]
     assert "Use " not in reports[101]
@@ -79,13 +79,17 @@ def test_moodles_comments_are_html_and_keep_what_the_teacher_wrote_there():
     grade()
     adjust(["Piet Malk", "20", "", "=if a <b\nthen"], ["Runa Dorr", "", "", "Are you well?"])
     shutil.copy(RESULTS / "gradebook.csv", "export.csv")  # as after an upload and a new export
+    edit("export.csv", "your report.", "your report. Well done.")
 
     assert grade().exit_code == 0
-    assert [row["Feedback comments"] for row in table_in(RESULTS / "gradebook.csv")] == [
-        "<p>See me.</p><br>Graded with jobkit: 24 of 24 points.<br>The feedback file has your report.",
-        "Graded with jobkit: 20 of 24 points.<br>=if a &lt;b<br>then<br>The feedback file has your report.",
-        "Graded with jobkit: 24 of 24 points.<br>The feedback file has your report.",
-        "Graded with jobkit: no points.<br>Are you well?",
+    ending = "<br>The feedback file has your report."
+    assert [
+        row["Feedback comments"].split("Graded with jobkit: ") for row in table_in(RESULTS / "gradebook.csv")
+    ] == [
+        ["<p>See me.</p><br>", f"24 of 24 points.{ending} Well done."],
+        ["", f"22 of 24 points.{ending}<br>", f"20 of 24 points.<br>=if a &lt;b<br>then{ending}"],
+        ["", f"24 of 24 points.{ending}"],
+        ["", "no points.<br>Are you well?"],
     ]
 
 

@@ -11,9 +11,9 @@ from exercises import OWN_EXERCISES, get_kit_folder
 from exercises.grader.classroom.notebook import points
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
+from tests.exercises.classes import RATE_LIMIT as RIGHT
 from tests.exercises.classes import jobkit
-from tests.exercises.test_own_exercises import OWN as RIGHT
-from tests.exercises.test_pytest import run_pytest
+from tests.exercises.learners_pytest import run_pytest
 from tests.notebooks.conftest import NOTEBOOKS
 from tests.webui.exercise_tab import Page
 

@@ -25,22 +25,11 @@ from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.script_syntax import FLOAT
 from exercises.harness.scripts import steps_of, take
-from tests.exercises.classes import ANSWER, OTHER, TENANTS, downloaded, jobkit, table_in
+from tests.exercises.classes import ANSWER, OTHER, RATE_LIMIT, TENANTS, downloaded, jobkit, table_in
 from tests.small_exercise import EXERCISE
 from webui.app import create_app
 
 RIGHT = TENANTS.text("solution.py") + "AUTHOR = 'Ada'\n"
-OWN = """
-class RateLimit:
-    def __init__(self, limit):
-        self.ends = [0] * limit
-
-    def allow(self, now):
-        is_free = self.ends[0] <= now
-        if is_free:
-            self.ends = self.ends[1:] + [now + 1000]
-        return is_free
-"""
 
 
 @pytest.fixture(scope="module")
@@ -91,13 +80,14 @@ def test_it_is_started_checked_and_graded_like_the_kits(own, tmp_path, monkeypat
     monkeypatch.chdir(tmp_path)
     assert "ex51" not in jobkit("list").output
     download = downloaded(
-        tmp_path, {"ada/mine.py": OWN, "bo_ex51.py": OWN.replace("<=", "<").replace("[0] *", "[-1] *")}
+        tmp_path,
+        {"ada/mine.py": RATE_LIMIT, "bo_ex51.py": RATE_LIMIT.replace("<=", "<").replace("[0] *", "[-1] *")},
     )
     assert jobkit("grade", download, "--exercises", own, "--out", "out").exit_code == 0
     assert [row["ex51_rate_limit"] for row in table_in(Path("out/grades.csv"))] == ["4", "3"]
     monkeypatch.setenv("JOBKIT_EXERCISES", str(own))
     assert jobkit("start", "rate_limit").exit_code == 0
-    Path("answers/ex51_rate_limit.py").write_text(OWN, encoding="utf-8")
+    Path("answers/ex51_rate_limit.py").write_text(RATE_LIMIT, encoding="utf-8")
     assert jobkit("check").exit_code == 0
 
 
@@ -184,7 +174,7 @@ def submitted(image, files):
 @pytest.mark.parametrize(
     ("files", "score", "says"),
     [
-        ({"tenants_and_cost.py": RIGHT, "ex51.py": OWN}, 38, "A rate limit: 4 of 4 points"),
+        ({"tenants_and_cost.py": RIGHT, "ex51.py": RATE_LIMIT}, 38, "A rate limit: 4 of 4 points"),
         ({"solution.py": RIGHT}, 34, "Expected a file named tenants_and_cost.py; graded solution.py"),
         ({"tenants_and_cost.py": ANSWER[:17]}, 0, "Python cannot read the file"),
         (
@@ -448,7 +438,7 @@ def test_verify_says_why_a_diagnosis_is_uncertain(settings, name, old, new, said
 def test_a_script_can_begin_with_other_arguments(settings):
     text = settings.read_text(encoding="utf-8").replace("allow 0 -> True", "begin 1; allow 0 -> True False", 1)
     settings.write_text(text, encoding="utf-8")
-    assert runner.run(load(settings.parent), OWN.encode(), Path("a.py")).passed
+    assert runner.run(load(settings.parent), RATE_LIMIT.encode(), Path("a.py")).passed
 
 
 @pytest.mark.parametrize(("keys", "record"), [(TASK_KEYS, Task), (LIMITS_KEYS, Limits)], ids=["task", "limits"])

@@ -3,7 +3,6 @@
 import os
 import shlex
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 from xml.etree import ElementTree
@@ -13,6 +12,7 @@ from click.testing import CliRunner
 
 from exercises.grader.judging import catalogue
 from exercises.grader.progress.progress_file import Progress
+from tests.exercises.learners_pytest import run_pytest
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE, OWN_ANSWER, with_mistake
 from tests.webui.own_queue_tab import FILE, KEYED, with_pay
@@ -38,19 +38,6 @@ def jobkit(*words: str) -> str:
 def start(answer: str, *flags: str) -> None:
     jobkit("start", "ex60", *flags)
     ANSWER.write_text(answer, encoding="utf-8")
-
-
-def run_pytest(*words: str, typed: str = "", cwd: Path = Path()) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, "-P", "-m", "pytest", "--disable-plugin-autoload", "-p", "tests.patience", *words],
-        cwd=cwd,
-        env=os.environ | {"COLUMNS": "200", "PYTHONUTF8": "1"},
-        input=typed,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        encoding="utf-8",
-        check=False,
-    )
 
 
 def outcomes(*words: str) -> dict[str, str]:

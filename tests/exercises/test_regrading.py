@@ -113,6 +113,79 @@ def test_an_appeal_settles_a_file_that_was_not_graded_and_keeps_its_lateness():
     assert [row["late"] for row in table_in(RESULTS / "grades.csv")] == ["", "ex60 by 2 days 3 hours", "", ""]
 
 
+def grade_piets(download, text, name="Piet Malk_102_assignsubmission_file/ex60_tokens.py", **others):
+    """Grade a download with Piet's file, and return the exit code and his points."""
+    Path(download).write_bytes(packed({name: text, **others}))
+    return grade(download).exit_code, read_gradebook()[1]
+
+
+def test_a_file_that_comes_back_is_graded_or_flagged():
+    set_up_week("Moodle")
+    grade()
+    first = ANSWERS[102, "Piet", "Malk"]
+    assert grade_piets("again.zip", RIGHT) == (0, "24")
+    assert grade_piets("again.zip", first) == (0, "22")
+    assert grade_piets("again.zip", RIGHT) == (0, "24")
+    assert (grade().exit_code, read_gradebook()[1]) == (0, "24")
+    assert grade_piets("third.zip", first) == (1, "")
+
+
+def test_an_earlier_attempt_does_not_replace_a_later_one():
+    set_up_week("Blackboard")
+    grade()
+    assert grade_piets("old.zip", RIGHT, "Week 1_u102_attempt_2026-02-27-12-00-00_ex60_tokens.py") == (0, "22")
+    assert grade_piets("new.zip", RIGHT, "Week 1_u102_attempt_2026-03-02-12-00-00_ex60_tokens.py") == (0, "24")
+
+
+def test_another_file_beside_the_old_answer_does_not_undo_an_appeal():
+    set_up_week("Moodle")
+    grade()
+    regrade("Piet Malk", RIGHT)
+    notes = {"Piet Malk_102_assignsubmission_file/notes.txt": "Hello"}
+    assert grade_piets("again.zip", ANSWERS[102, "Piet", "Malk"], **notes) == (0, "24")
+
+
+def test_naming_the_graded_file_settles_which_of_two_counts():
+    files = {"piet/ex60_tokens.py": RIGHT, "piet/other/ex60_tokens.py": WRONG, "orla/ex60_tokens.py": WRONG}
+    set_up_week()
+    Path("week1.zip").write_bytes(packed(files))
+    assert (grade().exit_code, read_gradebook()[1]) == (1, "")
+    for text, points in (WRONG, "22"), (RIGHT, "24"):
+        regrade("Piet Malk", text)
+        assert (grade().exit_code, read_gradebook()[1]) == (0, points)
+
+
+def test_work_that_moves_to_another_student_flags_the_first():
+    set_up_week("plain")
+    grade()
+    assert grade_piets("week1.zip", ANSWERS[102, "Piet", "Malk"], "Runa Dorr/ex60_tokens.py") == (1, "")
+    assert read_gradebook()[3] == "22"
+
+
+def test_each_group_keeps_its_appeal():
+    Path("groups.csv").write_text("Name,Group\nAda,Red\nBo,Red\nCy,Blue\nDi,Blue\n")
+    Path("class.zip").write_bytes(packed({f"{team}/ex60_tokens.py": WRONG for team in ("Red", "Blue")}))
+    Path("appeal.zip").write_bytes(packed({"ex60_tokens.py": RIGHT}))
+    for words in (
+        ["class.zip"],
+        ["appeal.zip", "--learner", "Red"],
+        ["appeal.zip", "--learner", "Blue"],
+        ["class.zip"],
+    ):
+        assert jobkit("grade", *words, "--roster", "groups.csv", "--out", RESULTS).exit_code == 0
+    assert [row["final"] for row in table_in(RESULTS / "grades.csv")] == ["12"] * 4
+    assert "Pass the list of its members again." in jobkit("grade", "class.zip", "--out", RESULTS).output
+
+
+def test_the_deadline_is_remembered_and_an_appeal_is_not_late():
+    files = {"ada/ex60_tokens.py": WRONG, "bo/ex60_tokens.py": (RIGHT, (2026, 3, 5, 12, 0, 0))}
+    Path("class.zip").write_bytes(packed(files))
+    Path("appeal.zip").write_bytes(packed({"ex60_tokens.py": (RIGHT, (2026, 3, 9, 12, 0, 0))}))
+    for words in ["class.zip", "--due", "2026-03-02 12:00"], ["appeal.zip", "--learner", "ada"], ["class.zip"]:
+        jobkit("grade", *words, "--out", RESULTS)
+        assert [row["late"] for row in table_in(RESULTS / "grades.csv")] == ["", "ex60 by 3 days"]
+
+
 def test_an_appeal_about_one_exercise_keeps_the_others():
     Path("class.zip").write_bytes(packed({"ada/ex60_tokens.py": WRONG, "ada/newest_wins.py": "def broken(:"}))
     assert jobkit("grade", "class.zip", "--out", RESULTS).exit_code == 1
@@ -134,12 +207,15 @@ def test_a_copy_that_comes_in_an_appeal_is_compared_with_the_class():
         (["--only", "ex60"], "Pass --gradebook again."),
         (["--gradebook", "export.csv", "--only", "ex60", "--only", "newest_wins"], "graded with --only ex60."),
         (["--gradebook", "other.csv"], "The earlier points are out of 24, and these would be out of 30."),
+        (["--gradebook", "week2.csv"], 'are for "Week 1", and these would go into "Week 2"'),
+        (["--learner", "Pete Malk"], 'Did you mean "Malk, Piet"?'),
         (["--gradebook", "export.csv", "--learner", "Pete Malk"], 'Did you mean "Malk, Piet"?'),
     ],
 )
 def test_a_regrade_that_would_change_the_others_changes_nothing(words, says):
     Path("appeal.zip").write_bytes(packed({"Piet Malk/ex60_tokens.py": RIGHT}))
     edit(shutil.copy("export.csv", "other.csv"), ",24", ",30")
+    edit(shutil.copy("export.csv", "week2.csv"), "Week 1", "Week 2")
     before = read_folder()
     refused = jobkit("grade", "appeal.zip", "--out", RESULTS, *words)
     assert (refused.exit_code, says in refused.output) == (2, True), refused.output
@@ -190,7 +266,8 @@ def test_ctrl_c_in_a_regrade_keeps_the_earlier_points(monkeypatch):
         raise KeyboardInterrupt
 
     monkeypatch.setattr(WorkerPool, "grade", interrupt)
-    assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (130, ["24", "22", "24", ""])
+    before = read_folder()
+    assert (regrade("Piet Malk", RIGHT).exit_code, read_folder()) == (130, before)
 
 
 def test_a_rerun_grades_again_only_if_the_seed_or_the_exercise_has_changed():

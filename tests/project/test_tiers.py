@@ -19,7 +19,7 @@ WALKS = {
     "a lesson in JupyterLab": "browser/test_course_view.py::test_the_footer_leads_from_a_lesson",
     "a task on the board": "browser/test_editor.py::test_a_learner_writes_task_1",
     "a task on the static site": "browser/test_site_own_queue.py::test_a_student_fails_a_task",
-    "a class's grades": "recipes/test_commands.py::test_the_first_week_is_graded",
+    "a class's grades": "recipes/test_commands.py::test_a_week_is_graded_adjusted",
     "a worker on PostgreSQL": "recipes/test_commands.py::test_a_worker_a_board_and_a_producer",
 }
 NEVER_WEEKLY = [

@@ -11,7 +11,7 @@ and a *doubt* is a warning about the download as a whole.
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from itertools import chain
 from pathlib import Path
@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.classroom.api import (
+    APPEAL,
     GRADEBOOK,
     PLAIN,
     Adjustments,
@@ -104,8 +105,7 @@ class GradingPlan(NamedTuple):
         folder: the folder for the results.
         earlier: the results that this folder has already.
         earlier_records: their records, by the learners' labels in `download`.
-        assignment: like "your_own_queue tasks 1-3", with --tasks.
-        ownerless: the doubts about files without a student, by the name of their download.
+        settings: what the new results say about this run, without any grades yet.
     """
 
     download: SortedDownload
@@ -116,8 +116,7 @@ class GradingPlan(NamedTuple):
     folder: Path
     earlier: Course
     earlier_records: dict[str, Record]
-    assignment: str
-    ownerless: dict[str, Sequence[str]]
+    settings: Course
 
 
 def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> GradingPlan:
@@ -129,19 +128,25 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     source = options.folder.resolve()
     folder = options.out or source.with_name("-".join([source.name, "grades", *assignment.split()]))
     earlier = read_results(folder, assignment)
+    options = replace(
+        options,
+        only=options.only or (earlier.exercises if earlier.has_only else ()),
+        due=options.due or (datetime.fromisoformat(earlier.due) if earlier.due else None),
+    )
     rosters = [read_roster(path, options.column) for path in (options.gradebook, options.roster) if path]
     download = _group_files_by_learner(options, exercises, rosters, is_regrade=bool(earlier.records))
 
     # The steps from here on add learners, flags and doubts to `download`.
-    ownerless = {**earlier.ownerless, source.name.removesuffix(".zip"): tuple(download.doubts)}
+    name = source.name.removesuffix(".zip")
+    ownerless = {**earlier.ownerless, name: tuple(download.doubts)}
     download.doubts = list(dict.fromkeys(chain.from_iterable(ownerless.values())))
     share_team_submissions(download, rosters)
     class_roster = rosters[-1] if rosters else None  # --roster, if both lists are given
     earlier_records = join_earlier_results(
-        download, earlier, class_roster, is_named=bool(options.learner), has_only=bool(options.only)
+        download, earlier, class_roster, APPEAL if options.learner else name, has_only=bool(options.only)
     )
-    for name in download.assigned:
-        find(name)  # it raises if the earlier results are for an exercise that isn't available now
+    for exercise in download.assigned:
+        find(exercise)  # it raises if the earlier results are for an exercise that isn't available now
     matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
 
     gradebook = None
@@ -180,8 +185,14 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
         folder=folder,
         earlier=earlier,
         earlier_records=earlier_records,
-        assignment=assignment,
-        ownerless=ownerless,
+        settings=Course(
+            records=(),
+            tasks=options.tasks,
+            assignment=assignment,
+            ownerless=ownerless,
+            has_only=bool(options.only),
+            due=options.due.isoformat() if options.due else "",
+        ),
     )
 
 
@@ -194,6 +205,12 @@ def _require_same_scale(download: SortedDownload, earlier: Course, scales: Seque
                 f"The earlier points are out of {record.maximum:g}, and these would be out of {maximum:g}. "
                 "Pass the same options as before, or choose a new folder with --out."
             )
+        for mark, scale in zip(record.marks, scales, strict=False):
+            if download.kept and mark.title not in {"", scale.title}:
+                raise ExerciseError(
+                    f'The earlier points are for "{mark.title}", and these would go into "{scale.title}". '
+                    "For another assignment, choose a new folder with --out."
+                )
 
 
 def _group_files_by_learner(

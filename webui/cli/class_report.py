@@ -8,7 +8,7 @@ is a warning about the download as a whole. A learner's *label* is their unique 
 *tone* is its color (see `TONES` in `terminal.py`).
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path, PurePosixPath
 
@@ -194,8 +194,11 @@ def _describe_learner(label: str, learner: Learner, matches: RosterMatches | Non
 # -- after grading ---------------------------------------------------------------------------------------
 
 
-def summarize_grades(course: Course) -> Iterator[Line]:
-    """Yield a line with each learner's points, followed by notes and warnings for the teacher."""
+def summarize_grades(course: Course, hidden: Collection[str]) -> Iterator[Line]:
+    """Yield a line with each learner's points, followed by notes and warnings for the teacher.
+
+    Of the learners whose labels are in `hidden`, only the warnings are shown.
+    """
     width = max((len(_get_name(record)) for record in course.records), default=0)
     notes = []
     problems = []
@@ -203,8 +206,9 @@ def summarize_grades(course: Course) -> Iterator[Line]:
     flags = []
     for record in course.records:
         late = f"  late: {', '.join(record.late)}" if record.late else ""
-        yield Line(f"{_get_name(record):<{width}}  {_format_points(record)}{late}")
-        notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
+        if record.label not in hidden:
+            yield Line(f"{_get_name(record):<{width}}  {_format_points(record)}{late}")
+            notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
         if record.needs_review:
             problems += [f"{grade.file}: {grade.problem}" for grade in record.problems]
             undecided += [f"{grade.file}: {grade.undecided_message}" for grade in record.undecided_grades]
@@ -240,17 +244,40 @@ def _format_points(record: Record) -> str:
 
 
 def describe_changes(course: Course, earlier: Mapping[str, Record]) -> Iterator[Line]:
-    """Yield a line for each learner who was regraded, or whose points the teacher has decided."""
+    """Yield a line for each learner who was regraded, and for each adjustment whose effect is new."""
     for record in course.records:
-        before = earlier.get(record.label, record)
-        if before.points != record.points or before.origin.hand_ins != record.origin.hand_ins:
+        before = earlier.get(record.label, Record(record.label, ()))
+        if _is_regraded(record, earlier):
             points = f"{record.points} of the checks' {record.possible} points, and had {before.points}"
             yield Line(f"Regraded: {_get_name(record)} has {points}.")
-        if record.is_settled:
+        is_new = (record.marks, record.comment, record.doubts) != (before.marks, before.comment, before.doubts)
+        if record.is_settled and is_new:
             computed = format_points(record.computed) or "nothing"
             settled = " That settles their flag." if record.doubts else ""
             final = f"{format_points(record.final)} of {record.maximum:g}"
             yield Line(f"Adjusted: {_get_name(record)} gets {final} (computed: {computed}).{settled}")
+
+
+def _is_regraded(record: Record, earlier: Mapping[str, Record]) -> bool:
+    before = earlier.get(record.label)
+    if before is None:
+        return False
+    digests = {stamp.digest for stamp in (*before.origin.hand_ins[-1:], *record.origin.hand_ins[-1:])}
+    return before.points != record.points or len(digests) > 1
+
+
+def list_outdated_adjustments(course: Course, earlier: Mapping[str, Record]) -> list[str]:
+    """Return a warning for each learner with new work, whose adjustment may be about their earlier work."""
+    warnings = []
+    for record in course.records:
+        has_new_work = record.label not in earlier or _is_regraded(record, earlier)
+        if record.is_settled and record.has_work and earlier and has_new_work:
+            warnings.append(
+                f"{_get_name(record)} now has {format_points(record.computed) or 'no'} computed points, but "
+                f"{ADJUSTMENTS} still has a row for them, which gives {format_points(record.final)}. "
+                "If that row is about their earlier work, clear it and run this command again."
+            )
+    return warnings
 
 
 def _format_grade(grade: Grade) -> str:

@@ -172,6 +172,9 @@ def grade(context: click.Context, /, tasks: str | None, **parsed: Any) -> None:
         context.exit(1 if plan.download.doubts or plan.download.flags else 0)
 
     run = _grade_submissions(plan, options, exercises)
+    if run.stopped and plan.earlier.records:
+        say(f"Stopped. The results in {plan.folder} are unchanged.")
+        context.exit(INTERRUPTED_EXIT_CODE)
     is_ready = _write_results(run, plan, options)
     if run.stopped:
         context.exit(INTERRUPTED_EXIT_CODE)
@@ -242,7 +245,7 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
 
     Return whether the results are ready to upload without a review.
     """
-    course = run.build_course()
+    course = run.build_course(plan.settings)
     records = [add_marks(record, plan.scales, plan.adjustments) for record in course.records]
     files = {ADJUSTMENTS: build_blank_adjustments(plan.download.learners, plan.scales)}
     uploads = []
@@ -254,13 +257,7 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
         uploads = [
             *class_report.describe_gradebook(filled, records, plan.folder / GRADEBOOK, len(book.roster.entries))
         ]
-    course = replace(
-        course,
-        records=tuple(records),
-        tasks=options.tasks,
-        assignment=plan.assignment,
-        ownerless=plan.ownerless,
-    )
+    course = replace(course, records=tuple(records))
 
     formats = options.formats or FORMATS
     is_scale_in_doubt = options.gradebook and not plan.gradebook
@@ -271,9 +268,12 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
         uploads += class_report.describe_feedback(feedback, course.layout, plan.folder)
     edited = write_results(plan.folder, files | build_result_files(course, formats))
 
-    show(class_report.summarize_grades(course))
+    show(class_report.summarize_grades(course, hidden=set(plan.download.kept)))
     show(class_report.describe_changes(course, plan.earlier_records))
     show([*uploads, class_report.build_closing_line(course, plan.folder, is_stopped=run.stopped)])
+    warnings = class_report.list_outdated_adjustments(course, plan.earlier_records)
     if edited:
-        warn(class_report.describe_edited_files(edited))
-    return not (edited or course.doubts or any(record.needs_review for record in records))
+        warnings.append(class_report.describe_edited_files(edited))
+    for warning in warnings:
+        warn(warning)
+    return not (warnings or course.doubts or any(record.needs_review for record in records))

@@ -20,7 +20,7 @@ from exercises.grader.classroom.grading.worker_pool import WorkerPool
 from exercises.grader.classroom.learner_work.answer_files import JOBKITS_FILE
 from exercises.grader.classroom.notebook import write_notebook
 from exercises.grader.classroom.owners.layouts import PLAIN
-from exercises.grader.classroom.owners.learners import Learner, SortedDownload, build_name_sort_key
+from exercises.grader.classroom.owners.learners import APPEAL, Learner, SortedDownload, build_name_sort_key
 from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.classroom.results.adjustments import (
     ADJUSTMENTS,
@@ -51,6 +51,7 @@ from exercises.grader.classroom.rosters.teams import share_team_submissions
 
 __all__ = [
     "ADJUSTMENTS",
+    "APPEAL",
     "FEEDBACK",
     "FORMATS",
     "GRADEBOOK",

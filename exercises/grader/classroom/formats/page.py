@@ -18,6 +18,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
+from itertools import dropwhile, takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
@@ -244,11 +245,17 @@ def _describe_first_failure(grade: Grade) -> str:
         return f"Not graded: {grade.problem}"
     broken = next((check for check in grade.checks if check.verdict in BROKEN), None)
     if broken is not None:
-        return f"Task {broken.task}: {broken.promise}"
+        return _read_headline(grade) or f"Task {broken.task}: {broken.promise}"
     if grade.undecided_message:
         return grade.undecided_message
     to_write = next((check for check in grade.checks if check.verdict == Verdict.NOT_ATTEMPTED), None)
     return f"Task {to_write.task} isn't finished." if to_write else ""
+
+
+def _read_headline(grade: Grade) -> str:
+    """Return the first sentences of the report's explanation, which are its first lines in red."""
+    lines = dropwhile(lambda line: line[1] != "bad", grade.report)
+    return " ".join(text.strip() for text, _ in takewhile(lambda line: line[1] == "bad", lines))
 
 
 def _build_pass_rate_rows(answers: list[LearnerGrade]) -> Iterator[Row]:
@@ -275,11 +282,15 @@ def _build_review_rows(course: Course) -> Iterator[Row]:
     yield from (("unknown", doubt) for doubt in course.doubts)
     for record in course.records:
         if record.needs_review:
-            yield from ((_build_learner_links(course, [record]), doubt) for doubt in record.doubts)
+            headlines = [_read_headline(grade) for grade in record.grades if grade.flag and grade.points]
+            yield _build_learner_links(course, [record]), " ".join([*record.doubts, *headlines])
 
 
 def _build_final_points_row(course: Course, record: Record) -> Row:
-    remarks = [record.comment]
+    remarks = [f"Late: {', '.join(record.late)}."] if record.late else []
+    if not record.has_work:
+        remarks.append("Handed in nothing.")
+    remarks.append(record.comment)
     if record.is_settled:
         remarks += [f"Settled: {doubt}" for doubt in record.doubts]
     if record.needs_review or record.not_uploaded:

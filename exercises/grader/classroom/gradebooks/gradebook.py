@@ -236,15 +236,17 @@ class Gradebook:
 
 
 def _add_comment(cell: str, record: Record) -> str:
-    """Return Moodle's comment with the learner's result, behind whatever the teacher has written in Moodle.
+    """Return Moodle's comment with the learner's result, behind all that it says already.
 
-    Moodle shows the comment as HTML.
+    Nothing is removed, because the teacher may have edited it in Moodle. Moodle shows the comment as HTML.
     """
     points = (
         "no points" if record.final is None else f"{format_points(record.final)} of {record.maximum:g} points"
     )
-    lines = [f"{COMMENT_START}{points}.", *record.comment.splitlines()]
+    lines = [f"{points}.", *record.comment.splitlines()]
     if record.origin.feedback_path:
         lines.append("The feedback file has your report.")
-    written_in_moodle = cell.partition(COMMENT_START)[0].removesuffix("<br>")
-    return "<br>".join(filter(None, [written_in_moodle, *(html.escape(line, quote=False) for line in lines)]))
+    result = "<br>".join(html.escape(line, quote=False) for line in lines)
+    if cell.rpartition(COMMENT_START)[2].startswith(result):
+        return cell
+    return f"{cell}<br>{COMMENT_START}{result}" if cell else f"{COMMENT_START}{result}"

@@ -96,8 +96,8 @@ class ClassRun:
         grader = (self._exercise_hashes[submission.exercise], self._pool.seed)
         return hashlib.sha256(repr((files, grader)).encode()).hexdigest()[:16]
 
-    def build_course(self) -> Course:
-        """Return a record for each learner, sorted by name, and the groups of similar answers."""
+    def build_course(self, settings: Course | None = None) -> Course:
+        """Return `settings` with the learners' records, sorted by name, and the groups of similar answers."""
         records = [self._build_record(label) for label in sorted(self.found.learners, key=build_name_sort_key)]
         similar: dict[str, dict[str, str]] = {}
         groups = {}
@@ -110,7 +110,8 @@ class ClassRun:
             not_compared[name] = similarities.not_compared
             for label, classmates in similarities.whose.items():
                 similar.setdefault(label, {})[name] = classmates
-        return Course(
+        return replace(
+            settings or Course(records=()),
             records=tuple(records),
             seed=self._pool.seed,
             similar=similar,
@@ -131,10 +132,8 @@ class ClassRun:
         grades = self._get_earlier_grades(label)
         for submission in self._by_learner[label]:
             exercise = self.exercises[submission.exercise]
-            if submission in self.grades:
-                grades[exercise.id] = self.grades[submission]
-            elif exercise.id not in grades:
-                grades[exercise.id] = build_error_grade(exercise, submission.path.as_posix(), NOT_REACHED)
+            not_reached = build_error_grade(exercise, submission.path.as_posix(), NOT_REACHED)
+            grades[exercise.id] = self.grades.get(submission, not_reached)
 
         before = self._earlier.get(label, Record(label, ()))  # it has what a roster said, if this run has none
         has_roster_id = learner.has_roster_id or not learner.id

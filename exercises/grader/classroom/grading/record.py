@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, Self
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
+from exercises.grader.classroom.owners.learners import HandInStamp
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import Verdict
 from exercises.migration import translate_exercise
@@ -143,7 +144,7 @@ class Origin(NamedTuple):
     team: str = ""
     has_roster_id: bool = False
     feedback_path: str = ""
-    hand_ins: tuple[str, ...] = ()
+    hand_ins: tuple[HandInStamp, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -301,7 +302,7 @@ class Record:
             comment=saved.get("comment", ""),
             is_settled=saved.get("is_settled", False),
             not_uploaded=saved.get("not_uploaded", ""),
-            origin=origin._replace(hand_ins=tuple(origin.hand_ins)),
+            origin=origin._replace(hand_ins=tuple(HandInStamp(*stamp) for stamp in origin.hand_ins)),
         )
 
 
@@ -334,6 +335,8 @@ class Course:
     layout: str = ""  # the course system of the class's download
     title: str = ""  # the assignment's, if that download has it
     ownerless: Mapping[str, Sequence[str]] = field(default_factory=dict)  # doubts about files, by download
+    has_only: bool = False  # whether --only has named the exercises
+    due: str = ""  # the deadline from --due, in ISO format
 
     def as_json(self) -> dict[str, Any]:
         """Return what grades.json holds."""
@@ -348,6 +351,8 @@ class Course:
             "layout": self.layout,
             "title": self.title,
             "ownerless": self.ownerless,
+            "has_only": self.has_only,
+            "due": self.due,
         }
 
     @classmethod
@@ -368,6 +373,8 @@ class Course:
             layout=saved.get("layout", ""),
             title=saved.get("title", ""),
             ownerless=saved.get("ownerless", {}),
+            has_only=saved.get("has_only", False),
+            due=saved.get("due", ""),
         )
 
 

@@ -58,7 +58,9 @@ def add_learner(
     """
     first = uploads[0]
     learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
-    learner.feedback_path = max(uploads, key=lambda upload: upload.order).feedback_path
+    last = max(uploads, key=lambda upload: upload.order)
+    learner.feedback_path = last.feedback_path
+    learner.upload_order = last.submitted_at or (0 if last.is_numbered_by_attempt else last.number)
     label = download.add(learner, has_namesake=has_namesake)
 
     # Every file starts as not graded. Those that get used are taken off that list below.

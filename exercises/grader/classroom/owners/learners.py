@@ -11,11 +11,21 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
+from typing import NamedTuple
 
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 
 MAX_LEARNERS = 5_000
+APPEAL = "--learner"  # stands for the download's name, if the teacher has named its student
+
+
+class HandInStamp(NamedTuple):
+    """The name of a download, a hash of a learner's work in it, and that work's `Learner.upload_order`."""
+
+    source: str
+    digest: str
+    order: float
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +94,8 @@ class Learner:
         roster_ids: Their ids and logins on the roster.
         has_roster_id: Whether `id` is the roster's.
         feedback_path: Where their report belongs in a zip file for the course system; empty if nowhere.
-        hand_ins: A hash of their files in each download that was graded, the one that counts last.
+        upload_order: The course system's time or number of their last upload; 0 if it has none.
+        hand_ins: Their work in each download that was graded, the one that counts last.
         is_kept: Whether all their results are from an earlier run.
     """
 
@@ -101,7 +112,8 @@ class Learner:
     roster_ids: tuple[str, ...] = ()
     has_roster_id: bool = False
     feedback_path: str = ""
-    hand_ins: tuple[str, ...] = ()
+    upload_order: float = 0
+    hand_ins: tuple[HandInStamp, ...] = ()
     is_kept: bool = False
 
 

@@ -19,12 +19,14 @@ from exercises.grader.classroom.owners.learners import Learner, build_name_sort_
 from exercises.grader.classroom.results.students import StudentIndex
 from exercises.grader.classroom.rosters.roster_entry import clean_cell
 from exercises.grader.classroom.rosters.table_cells import AMBIGUOUS_NUMBER, read_cell
-from exercises.grader.classroom.rosters.tables import Table, read_candidate_tables
+from exercises.grader.classroom.rosters.tables import HOW_TO_SAVE, Table, read_candidate_tables
 
 ADJUSTMENTS = "adjustments.csv"
 HEADING = re.compile(r"(?i)(student|exercise|points|change|comment)(?: ?\(out of (?P<maximum>[\d.,]+)\))?")
 VALUE_HEADINGS = {"points", "change", "comment"}
 SIGNED_NUMBER = re.compile(r"(?P<sign>[-+\u2212\u2013]?) ?(?P<digits>\d+(?:[.,]\d+)?|[.,]\d+)")
+RUN_TOGETHER = re.compile(r"[;\t]|[ ,][-+]?[\d.,]+$")  # a whole row in the student's cell, like "Ada Quill;7"
+SPREADSHEET_ERROR = re.compile(r"#[A-Z/0]+[?!]|Err:\d+")  # what is saved of a text that starts with = or -
 SPREADSHEET_SUFFIXES = (".xlsx", ".xls", ".ods", ".numbers")
 
 
@@ -76,7 +78,8 @@ def read_adjustments(folder: Path, learners: Mapping[str, Learner], scales: Sequ
     for number, row in enumerate(rows[top + 1 :], top + 2):
         try:
             cells = _read_cells(row, headings)
-            if not any(cells.get(heading) for heading in VALUE_HEADINGS):
+            has_value = any(cells.get(heading) for heading in VALUE_HEADINGS)
+            if not has_value and (not RUN_TOGETHER.search(cells["student"]) or index.find(cells["student"])):
                 continue
             key = (index.require(clean_cell(cells["student"])), _find_scale(cells, scales))
             if key in adjustments:
@@ -89,7 +92,11 @@ def read_adjustments(folder: Path, learners: Mapping[str, Learner], scales: Sequ
 
 def _find_headings(path: Path) -> tuple[list[list[str]], int]:
     """Return the file's rows, and the index of the one with the headings."""
-    for table in read_candidate_tables(path, strict=True):
+    try:
+        tables = read_candidate_tables(path, strict=True)
+    except ExerciseError as problem:
+        raise ExerciseError(str(problem).replace(HOW_TO_SAVE, 'Save it as "CSV UTF-8".')) from None
+    for table in tables:
         for top, row in enumerate(table.rows):
             names = {_name_heading(read_cell(row, column)) for column in range(len(row))}
             if "student" not in names or not names & VALUE_HEADINGS:
@@ -141,9 +148,11 @@ def _parse_adjustment(row: int, cells: Mapping[str, str], scale: Scale, headings
     change = _parse_number(cells.get("change", ""), scale)
     comment = cells.get("comment", "").replace("\r\n", "\n")
     if points is not None and change is not None:
-        raise ExerciseError("It has both points and a change. Keep one of them.")
+        raise ExerciseError(f"{cells['student']} has both points and a change. Keep one of them.")
     if points is not None and not re.match(r"'?[\d.,]", cells["points"]):
         raise ExerciseError(f'"{cells["points"]}" has a sign, so put it into the column change.')
+    if SPREADSHEET_ERROR.fullmatch(comment):
+        raise ExerciseError(f'The comment "{comment}" is an error from your spreadsheet. Start it with a word.')
     if SIGNED_NUMBER.fullmatch(comment):
         raise ExerciseError(f'The comment "{comment}" is only a number. Put it under points or change.')
 

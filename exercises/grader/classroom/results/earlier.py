@@ -1,7 +1,7 @@
 """Joins a download with the results of earlier runs, so that a regrade changes only the students in it.
 
-A *hand-in* is all that one download has from a student. A record lists the hand-ins that it was graded from, so
-running the class's download again doesn't undo an appeal.
+A *hand-in* is the work that one download has from a student. A record lists the hand-ins that it was graded
+from, so running the class's download again doesn't undo an appeal.
 """
 
 import hashlib
@@ -13,58 +13,88 @@ from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.grading.record import Course, Record
 from exercises.grader.classroom.owners.layouts import PLAIN
-from exercises.grader.classroom.owners.learners import Learner, SortedDownload, Submission
+from exercises.grader.classroom.owners.learners import APPEAL, HandInStamp, Learner, SortedDownload, Submission
 from exercises.grader.classroom.results.students import StudentIndex
 from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import Roster
 
 
 def join_earlier_results(
-    download: SortedDownload, earlier: Course, roster: Roster | None, *, is_named: bool, has_only: bool
+    download: SortedDownload, earlier: Course, roster: Roster | None, source: str, *, has_only: bool
 ) -> dict[str, Record]:
     """Add the earlier results' students to a download, and return their records by their labels in it.
 
-    `is_named` means that --learner names the download's student, and `has_only` that --only is given.
+    `source` is the download's name, or `APPEAL`. `has_only` means that --only has named the exercises.
 
     Raises:
         ExerciseError: The download doesn't fit the earlier results.
     """
-    if PLAIN not in {download.layout, earlier.layout or PLAIN} and download.layout != earlier.layout:
-        raise ExerciseError(f"The earlier results are from {earlier.layout}. Choose a new folder with --out.")
-    records = _find_records(download, earlier, roster, is_named=is_named)
+    _require_same_class(download, earlier)
+    records = _find_records(download, earlier, roster, is_named=source == APPEAL)
     arrivals = download.learners
     work: dict[str, list[Submission]] = {label: [] for label in arrivals}
     for submission in download.submissions:
         work[submission.learner].append(submission)
+    stamps = {label: _stamp_hand_in(source, learner, work[label]) for label, learner in arrivals.items()}
 
     # The roster says anew who handed in nothing.
     by_label = {record.label: record for record in earlier.records if record.has_work}
-    for label in _list_former_owners(download, earlier) - {record.label for record in records.values()}:
-        del by_label[label]
     download.learners = {label: _restore_learner(record) for label, record in by_label.items()}
     download.submissions = []
     for label, learner in arrivals.items():
         record = records.get(label, Record(label, ()))
-        hand_in = _hash_hand_in(learner, work[label])
-        if hand_in in record.origin.hand_ins[:-1] and not is_named:
+        history = record.origin.hand_ins
+        if _is_replaced(stamps[label], history, download.learners.get(record.label)):
             continue
         if record.has_work:
-            _carry_over(learner, record, work[label], is_by_hand=download.layout != (earlier.layout or PLAIN))
-        learner.hand_ins = (*(other for other in record.origin.hand_ins if other != hand_in), hand_in)
+            is_by_hand = source == APPEAL or download.layout != (earlier.layout or PLAIN)
+            _carry_over(learner, record, work[label], is_by_hand=is_by_hand)
+        learner.hand_ins = (*(stamp for stamp in history if stamp != stamps[label]), stamps[label])
 
-        new_label = (
-            record.label if record.has_work else download.add(learner, has_namesake=label != learner.name)
-        )
+        has_namesake = label != learner.name
+        new_label = record.label if record.has_work else download.add(learner, has_namesake=has_namesake)
         download.learners[new_label] = learner
         download.submissions += [replace(submission, learner=new_label) for submission in work[label]]
     download.sort_submissions()
 
-    if roster is None:
-        for record in earlier.records:
-            if not record.has_work and record not in records.values():
-                download.add(replace(_restore_learner(record), id=record.id, is_missing=True))
+    matched = {record.label for record in records.values()}
+    absent = [record for record in earlier.records if record.label not in matched]
+    if source != APPEAL:
+        _handle_moved_work(download, absent, source)
+    for record in absent:
+        if roster is None and not record.has_work:
+            download.add(replace(_restore_learner(record), id=record.id, is_missing=True))
     _join_assignments(download, earlier, has_only=has_only)
     return by_label
+
+
+def _require_same_class(download: SortedDownload, earlier: Course) -> None:
+    if PLAIN not in {download.layout, earlier.layout or PLAIN} and download.layout != earlier.layout:
+        raise ExerciseError(f"The earlier results are from {earlier.layout}. Choose a new folder with --out.")
+    teams = {record.origin.team for record in earlier.records}
+    if team := next((learner.name for learner in download.learners.values() if learner.name in teams), ""):
+        raise ExerciseError(f"{team} is a group in the earlier results. Pass the list of its members again.")
+
+
+def _is_replaced(stamp: HandInStamp, history: Sequence[HandInStamp], kept: Learner | None) -> bool:
+    """Return whether later work has replaced this hand-in. If that is only likely, flag the `kept` learner."""
+    if not history or kept is None or stamp.source == APPEAL:
+        return False
+    *before, last = history
+    if stamp.order and any(stamp.order < other.order for other in history):
+        return True
+    is_known = any(stamp.digest == other.digest for other in before)
+    if last.source == APPEAL:
+        return is_known
+    # If the last download has changed back, that change is the newest.
+    if not is_known or stamp.digest == last.digest or stamp.source == last.source:
+        return False
+    if stamp not in before:
+        kept.flags.append(
+            f"{stamp.source} has the student's earlier work again, but the work from {last.source} is graded. "
+            "To grade the earlier work, use --learner."
+        )
+    return True
 
 
 def _find_records(
@@ -83,6 +113,10 @@ def _find_records(
     free = {record.label: record for record in earlier.records if record.label not in taken}
     index = StudentIndex({label: replace(restored[label], id=record.id) for label, record in free.items()})
     entries = match_learners(download, roster).entries if roster and free else {}
+    # Students can be added one by one, but beside a whole class an unknown name is a mistake.
+    is_one_by_one = all(
+        record.origin.hand_ins and record.origin.hand_ins[0].source == APPEAL for record in free.values()
+    )
     for label, learner in download.learners.items():
         if label in found:
             continue
@@ -91,21 +125,26 @@ def _find_records(
         elif entry := entries.get(label):
             fitting = index.find(entry.id) or index.find(entry.name)
         else:
-            fitting = index.require(learner.name) if is_named and roster and free else index.find(learner.name)
+            fitting = (
+                index.require(learner.name) if is_named and not is_one_by_one else index.find(learner.name)
+            )
         if fitting in free:
             found[label] = free.pop(fitting)
     return found
 
 
-def _list_former_owners(download: SortedDownload, earlier: Course) -> set[str]:
-    """Return the labels of the records whose files have owners in the download, such as a team's members."""
-    if len(download.learners) < 2:  # noqa: PLR2004  then a path needn't name anybody
-        return set()
-    paths = {str(submission.path) for submission in download.submissions}
-    for learner in download.learners.values():
-        paths.update(map(str, learner.not_graded))
-    graded = [record for record in earlier.records if record.grades]
-    return {record.label for record in graded if paths.issuperset(grade.file for grade in record.grades)}
+def _handle_moved_work(download: SortedDownload, absent: Sequence[Record], source: str) -> None:
+    """Remove or flag each absent student whose files the download now has under another name."""
+    arrivals = [learner for learner in download.learners.values() if not learner.is_kept]
+    owners = {learner.hand_ins[-1].digest: learner for learner in arrivals}
+    for record in absent:
+        for stamp in record.origin.hand_ins[-1:]:
+            owner = owners.get(stamp.digest)
+            if owner and owner.team == record.learner:  # a roster now names the group's members
+                del download.learners[record.label]
+            elif owner and record.points and stamp.source == source:
+                flag = f"{source} now has this work under the name {owner.name}. Whose is it?"
+                download.learners[record.label].flags.append(flag)
 
 
 def _identify(learner: Learner) -> tuple[str, str, str]:
@@ -130,10 +169,10 @@ def _restore_learner(record: Record) -> Learner:
     )
 
 
-def _hash_hand_in(learner: Learner, work: Sequence[Submission]) -> str:
-    files = [(submission.path.name, submission.content, [*submission.helpers.values()]) for submission in work]
-    others = sorted(path.name for path in learner.not_graded)
-    return hashlib.sha256(repr((files, others)).encode()).hexdigest()[:16]
+def _stamp_hand_in(source: str, learner: Learner, work: Sequence[Submission]) -> HandInStamp:
+    answers = [(submission.exercise, submission.content, [*submission.helpers.values()]) for submission in work]
+    files = repr(answers) if answers else repr(sorted(path.name for path in learner.not_graded))
+    return HandInStamp(source, hashlib.sha256(files.encode()).hexdigest()[:16], learner.upload_order)
 
 
 def _carry_over(learner: Learner, record: Record, work: Sequence[Submission], *, is_by_hand: bool) -> None:

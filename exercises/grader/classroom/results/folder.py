@@ -50,6 +50,11 @@ def read_results(folder: Path, assignment: str) -> Course:
             f"{path} is damaged, or from a newer jobkit. Choose a new folder with --out, and copy "
             f"{ADJUSTMENTS} into it."
         ) from None
+    has_adjustments = any(record.is_settled or record.comment for record in course.records)
+    if has_adjustments and not (folder / ADJUSTMENTS).exists():
+        raise ExerciseError(
+            f"{folder / ADJUSTMENTS} is missing. Put it back, or choose a new folder with --out."
+        )
     if course.assignment != assignment:
         raise ExerciseError(
             f"{folder} already contains the grades for {course.assignment or 'whole exercises'}. To keep them, "

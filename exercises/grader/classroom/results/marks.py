@@ -22,6 +22,10 @@ def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments)
     for scale, mark, adjustment in zip(scales, marks, own, strict=True):
         if mark.final is None and any(grade.exercise in scale.exercises for grade in record.problems):
             is_settled = False
+        elif (
+            mark.final is not None and adjustment is None and record.doubts
+        ):  # the flag may be about this column
+            is_settled = False
         elif mark.final is None and adjustment and adjustment.change is not None:
             flags.append(NOTHING_TO_CHANGE)
             is_settled = False
