@@ -108,7 +108,7 @@ def test_a_class_is_graded_and_written_down_the_same_each_time(folder: Path) -> 
         "  not graded: notes.txt: it's neither a Python file nor a notebook\n" in said.output
     )
     assert "\nAda    12 of 12    ex60 12/12\n" in said.output
-    assert "3 of 4 graded." in said.output
+    assert "3 of 4 graded by the checks. Review what" in said.output
     out = folder.with_name("handed in-grades")
     written = {path.relative_to(out).as_posix(): path.read_bytes() for path in out.rglob("*") if path.is_file()}
     assert written.pop(".written.json")  # it has the workbook's hash
@@ -214,7 +214,7 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
         check=False,
     )
     assert ended.returncode == 130
-    assert "Stopped. 1 of 2 graded." in ended.stdout
+    assert "Stopped. 1 of 2 graded" in ended.stdout
     assert "Traceback" not in ended.stdout + ended.stderr
 
 

@@ -130,6 +130,65 @@ def test_a_file_that_comes_back_is_graded_or_flagged():
     assert grade_piets("third.zip", first) == (1, "")
 
 
+def test_work_of_unknown_age_replaces_better_work_only_with_a_flag():
+    set_up_week("Moodle")
+    grade()
+    assert grade_piets("new.zip", RIGHT) == (0, "24")
+    for _ in range(2):
+        assert grade_piets("old.zip", WRONG + "OLD = 1") == (1, "")
+    assert (regrade("Piet Malk", WRONG + "OLD = 1").exit_code, read_gradebook()[1]) == (0, "22")
+
+
+@pytest.mark.usefixtures("graded")
+def test_an_unchanged_upload_in_a_new_download_leaves_an_emailed_fix():
+    assert grade_piets("mail.zip", RIGHT, "piet/ex60_tokens.py") == (0, "24")
+    assert (grade(shutil.copy("week1.zip", "week1 (1).zip")).exit_code, read_gradebook()[1]) == (0, "24")
+
+
+def test_each_exercise_has_its_own_order_of_work():
+    def run(files, *words):
+        Path("class.zip").write_bytes(packed(files))
+        jobkit("grade", "class.zip", "--only", "ex60", "--only", "newest_wins", "--out", RESULTS, *words)
+        [row] = table_in(RESULTS / "grades.csv")
+        return row["ex60_tokens"], row["newest_wins"]
+
+    first = {"ada_1_20_ex60_tokens.py": WRONG}
+    assert run(first) == ("11", "")
+    assert run({"ex60_tokens.py": RIGHT}, "--learner", "ada") == ("12", "")
+    assert run({"ada_1_10_newest_wins.py": "def broken(:"}) == ("12", "0")
+    assert run(first | {"ada_1_30_newest_wins.py": "def other(:"}) == ("12", "0")
+
+
+@pytest.mark.usefixtures("graded")
+def test_an_appeal_under_the_wrong_name_is_flagged():
+    regrade("Zoë Tesk", RIGHT)
+    assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (1, ["24", "24", "", ""])
+    assert regrade("Zoë Tesk", ANSWERS[103, "Zoë", "Tesk"]).exit_code == 0
+
+
+@pytest.mark.usefixtures("graded")
+def test_a_new_export_takes_the_same_column_and_ends_the_old_ones_flags():
+    complete = (RESULTS / "gradebook.csv").read_bytes()
+    edit("export.csv", '"Venn, Orla",101,S101,u101,Queues,\n', "")
+    assert regrade("Piet Malk", RIGHT).exit_code == 1
+    Path("export.csv").write_bytes(complete)
+    assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
+
+
+def test_correcting_an_unknown_name_leaves_no_extra_student():
+    set_up_week()
+    assert grade_piets("week1.zip", WRONG, "pm2004/ex60_tokens.py") == (1, "")
+    assert grade_piets("week1.zip", WRONG, "Piet Malk/ex60_tokens.py") == (0, "22")
+    assert len(table_in(RESULTS / "grades.csv")) == 4
+
+
+def test_another_assignment_in_moodle_is_rejected():
+    set_up_week("Moodle")
+    grade()
+    set_up_week("Moodle", {(number + 100, *name): text for (number, *name), text in ANSWERS.items()})
+    assert "have other ids than before" in grade().output
+
+
 def test_an_earlier_attempt_does_not_replace_a_later_one():
     set_up_week("Blackboard")
     grade()
@@ -279,7 +338,10 @@ def test_a_rerun_grades_again_only_if_the_seed_or_the_exercise_has_changed():
 
     assert [is_reused("--seed", 7), is_reused(), is_reused("--seed", 8)] == [False, True, False]
     edit(exercise / "exercise.toml", "\n", "\n# Edited.\n")
-    assert not is_reused()
+    Path("appeal.zip").write_bytes(packed({"piet/ex60_tokens.py": RIGHT}))
+    appeal = grade("appeal.zip", "--exercises", "mine")
+    assert (appeal.exit_code, "were graded: Tesk, Zoë; Venn, Orla." in appeal.stderr) == (1, True)
+    assert "Unchanged" not in grade("week1.zip", "--exercises", "mine").output
 
 
 @pytest.mark.usefixtures("graded")

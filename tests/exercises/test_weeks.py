@@ -112,7 +112,7 @@ def test_a_learner_who_needs_a_look_is_not_said_to_have_handed_in_nothing():
     options = export()
     with Path("export.csv").open("a", encoding="utf-8") as file:
         file.write('\n"Tern, Bo",4714,s4,bt,A,')
-    assert "1 of 2 graded." in grade_week("2", *options).output
+    assert "1 of 2 graded" in grade_week("2", *options).output
 
     html = Path("class.zip-grades-your_own_queue-task-2/class.html").read_text(encoding="utf-8")
     assert "No answer from:</strong> Novak, Cleo; Tern, Bo</p>" in html

@@ -143,10 +143,15 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     share_team_submissions(download, rosters)
     class_roster = rosters[-1] if rosters else None  # --roster, if both lists are given
     earlier_records = join_earlier_results(
-        download, earlier, class_roster, APPEAL if options.learner else name, has_only=bool(options.only)
+        download,
+        earlier,
+        class_roster,
+        APPEAL if options.learner else str(source.with_name(name)),
+        has_only=bool(options.only),
     )
     for exercise in download.assigned:
         find(exercise)  # it raises if the earlier results are for an exercise that isn't available now
+    own_flags = {label: set(learner.flags) for label, learner in download.learners.items()}
     matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
 
     gradebook = None
@@ -164,6 +169,8 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
             )
         else:
             flag_missing_submissions(download, roster, matches, awaits_grading=lambda _entry: False)
+    for label, learner in download.learners.items():
+        learner.roster_flags = tuple(flag for flag in learner.flags if flag not in own_flags.get(label, ()))
 
     show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
     show(class_report.describe_deadline(download, options.due))
@@ -200,7 +207,9 @@ def _require_same_scale(download: SortedDownload, earlier: Course, scales: Seque
     """Raise `ExerciseError` if a forgotten option would change the points of students who aren't regraded."""
     maximum = sum(scale.maximum for scale in scales)
     for record in earlier.records[:1]:
-        if download.kept and record.marks and record.maximum != maximum:
+        # With the class's own download, the teacher can change the scale.
+        is_partial = len(download.kept) >= len({submission.learner for submission in download.submissions})
+        if download.kept and is_partial and record.marks and record.maximum != maximum:
             raise ExerciseError(
                 f"The earlier points are out of {record.maximum:g}, and these would be out of {maximum:g}. "
                 "Pass the same options as before, or choose a new folder with --out."
@@ -238,7 +247,7 @@ def _group_files_by_learner(
     show(class_report.describe_download(download, whole=options.dry_run))
     show(class_report.list_skipped_headings(rosters))
 
-    has_named_learner = options.learner and download.learners
+    has_named_learner = options.learner and download.learners and not is_regrade
     if not download.submissions and not has_named_learner:
         raise _build_no_submissions_error(options.folder, download)
     return download

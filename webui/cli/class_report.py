@@ -19,6 +19,7 @@ from exercises.grader.classroom.api import (
     JOBKITS_FILE,
     KIT,
     UPLOAD_MENUS,
+    ClassRun,
     Course,
     Feedback,
     FilledGradebook,
@@ -206,8 +207,9 @@ def summarize_grades(course: Course, hidden: Collection[str]) -> Iterator[Line]:
     flags = []
     for record in course.records:
         late = f"  late: {', '.join(record.late)}" if record.late else ""
+        flagged = "  flagged" if record.needs_review else ""
         if record.label not in hidden:
-            yield Line(f"{_get_name(record):<{width}}  {_format_points(record)}{late}")
+            yield Line(f"{_get_name(record):<{width}}  {_format_points(record)}{late}{flagged}")
             notes += [f"{grade.file}: {grade.note}" for grade in record.grades if grade.note]
         if record.needs_review:
             problems += [f"{grade.file}: {grade.problem}" for grade in record.problems]
@@ -229,6 +231,8 @@ def summarize_grades(course: Course, hidden: Collection[str]) -> Iterator[Line]:
 
 def _get_name(record: Record) -> str:
     """Return a name that adjustments.csv accepts, and that is easier to read than Canvas's "quillada"."""
+    if record.unique_name and record.roster_name and record.id:
+        return f"{record.roster_name} ({record.id})"
     return record.unique_name or record.roster_name or record.learner
 
 
@@ -253,7 +257,7 @@ def describe_changes(course: Course, earlier: Mapping[str, Record]) -> Iterator[
         is_new = (record.marks, record.comment, record.doubts) != (before.marks, before.comment, before.doubts)
         if record.is_settled and is_new:
             computed = format_points(record.computed) or "nothing"
-            settled = " That settles their flag." if record.doubts else ""
+            settled = f" That settles: {' '.join(record.doubts)}" if record.doubts else ""
             final = f"{format_points(record.final)} of {record.maximum:g}"
             yield Line(f"Adjusted: {_get_name(record)} gets {final} (computed: {computed}).{settled}")
 
@@ -262,8 +266,11 @@ def _is_regraded(record: Record, earlier: Mapping[str, Record]) -> bool:
     before = earlier.get(record.label)
     if before is None:
         return False
-    digests = {stamp.digest for stamp in (*before.origin.hand_ins[-1:], *record.origin.hand_ins[-1:])}
-    return before.points != record.points or len(digests) > 1
+    return before.points != record.points or _list_code(before) != _list_code(record)
+
+
+def _list_code(record: Record) -> list[str]:
+    return [grade.code[0][1] for grade in record.grades if grade.code]
 
 
 def list_outdated_adjustments(course: Course, earlier: Mapping[str, Record]) -> list[str]:
@@ -310,6 +317,20 @@ def _describe_uncompared_answers(course: Course) -> Iterator[Line]:
             )
 
 
+def describe_older_checks(course: Course, run: ClassRun) -> list[str]:
+    """Return a warning if kept grades come from checks that have changed since."""
+    names = []
+    for record in course.records:
+        is_current = all(grade.problem or run.is_current(grade) for grade in record.grades)
+        if not is_current and not record.is_settled:
+            names.append(_get_name(record))
+    if not names:
+        return []
+    return [
+        f"The checks have changed since these students were graded: {_join_names(names)}. Grade them again."
+    ]
+
+
 def describe_gradebook(
     filled: FilledGradebook, records: Sequence[Record], path: Path, learner_count: int
 ) -> Iterator[Line]:
@@ -317,6 +338,12 @@ def describe_gradebook(
     omitted = [record for record in records if record.needs_review or record.not_uploaded]
     reasons = [f"{_get_name(record)}: {record.not_uploaded or 'flagged for review'}" for record in omitted]
     yield from build_item_lines("Not in the gradebook", reasons, whole=True)
+    absent = [record for record in records if not (record.has_work or record.needs_review or record.is_settled)]
+    if absent:
+        names = _join_names(list(map(_get_name, absent)), MAX_SHOWN_ITEMS)
+        yield Line(
+            f"Without points, because they handed in nothing: {names}. You can enter 0 in {ADJUSTMENTS}."
+        )
     yield from build_item_lines("Replaced", filled.replaced, "plain", whole=True)
     replaced = f" They replace {plural(len(filled.replaced), 'earlier grade')}." if filled.replaced else ""
     yield Line(f"Points for {filled.rows} of {learner_count} students are in {path}.{replaced}", "strong")
@@ -337,13 +364,14 @@ def describe_feedback(feedback: Feedback | None, layout: str, folder: Path) -> I
     yield Line(f'{reports}, for "{UPLOAD_MENUS[layout]}" in {layout}.', "strong")
 
 
-def build_closing_line(course: Course, folder: Path, *, is_stopped: bool) -> Line:
+def build_closing_line(course: Course, folder: Path, *, is_stopped: bool, is_ready: bool) -> Line:
     """Return the report's last line, with the number of graded submissions and the results folder."""
     with_work = [record for record in course.records if record.has_work]
     graded = sum(len(record.grades) - len(record.problems) for record in with_work)
     total = sum(max(len(record.grades), 1) for record in with_work)
     stopped = "Stopped. " if is_stopped else ""
-    return Line(f"{stopped}{graded} of {total} graded. Results: {folder}", "strong")
+    verdict = "Nothing is left to review." if is_ready else "Review what is listed above before you upload."
+    return Line(f"{stopped}{graded} of {total} graded by the checks. {verdict} Results: {folder}", "strong")
 
 
 def describe_edited_files(saved: Sequence[Path]) -> str:

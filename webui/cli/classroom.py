@@ -270,10 +270,13 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
 
     show(class_report.summarize_grades(course, hidden=set(plan.download.kept)))
     show(class_report.describe_changes(course, plan.earlier_records))
-    show([*uploads, class_report.build_closing_line(course, plan.folder, is_stopped=run.stopped)])
+    show(uploads)
     warnings = class_report.list_outdated_adjustments(course, plan.earlier_records)
+    warnings += class_report.describe_older_checks(course, run)
     if edited:
         warnings.append(class_report.describe_edited_files(edited))
     for warning in warnings:
         warn(warning)
-    return not (warnings or course.doubts or any(record.needs_review for record in records))
+    is_ready = not (warnings or course.doubts or any(record.needs_review for record in records))
+    show([class_report.build_closing_line(course, plan.folder, is_stopped=run.stopped, is_ready=is_ready)])
+    return is_ready

@@ -106,7 +106,10 @@ def choose_columns(roster: Roster, request: ColumnRequest) -> ColumnChoice:
         return ColumnChoice(to_add=_build_new_column_title(roster, request))
     if roster.export.system == exports.WORKSHEET:  # it's for one assignment, and has one column of grades
         return _build_validated_column_choice(candidates[:1], candidates, roster, request)
-    if certain := _find_unambiguous_columns(candidates, request.title):
+    filled_before = [evidence for evidence in candidates if evidence.column.title in request.filled_before]
+    if len(filled_before) != len(request.filled_before):
+        filled_before = []
+    if certain := filled_before or _find_unambiguous_columns(candidates, request.title):
         return _build_validated_column_choice(certain, candidates, roster, request)
     return ColumnChoice(doubt=_describe_column_to_confirm(candidates, roster, request))
 

@@ -15,6 +15,7 @@ from exercises.grader.classroom.grading.record import Course, Grade, Origin, Rec
 from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
 from exercises.grader.classroom.owners.learners import SortedDownload, Submission, build_name_sort_key
+from exercises.grader.classroom.results.hand_ins import describe_worse_work
 from exercises.grader.judging.catalogue import Exercise
 
 NOT_REACHED = "Grading was stopped before it reached this answer."
@@ -54,8 +55,17 @@ class ClassRun:
         for submission in self.found.submissions:
             grade = self._get_earlier_grades(submission.learner).get(submission.exercise)
             is_certain = grade and not (grade.problem or grade.flag or grade.undecided_message)
-            if grade and is_certain and grade.digest == self._hash_submission(submission):
+            if (
+                grade
+                and is_certain
+                and grade.digest == self._hash_submission(submission)
+                and self.is_current(grade)
+            ):
                 self.grades[submission] = grade
+
+    def is_current(self, grade: Grade) -> bool:
+        """Return whether a grade comes from the checks as they are now."""
+        return grade.checks_digest == self._exercise_hashes[grade.exercise]
 
     def go(self, at_once: int, on_graded: Callable[[Outcome], None]) -> None:
         """Grade the submissions, and then the learners' other answers that need to be compared with them.
@@ -85,7 +95,11 @@ class ClassRun:
         # Closing the generator ends the grader processes that still run.
         with closing(self._pool.grade(list(batch), at_once)) as outcomes:
             for graded, grade in outcomes:
-                self.grades[graded] = replace(grade, digest=self._hash_submission(graded))
+                self.grades[graded] = replace(
+                    grade,
+                    digest=self._hash_submission(graded),
+                    checks_digest=self._exercise_hashes[graded.exercise],
+                )
                 submission = batch[graded]
                 others = list_alternatives_to_grade(submission, self.grades[submission])
                 if all(other in self.grades for other in others):
@@ -93,8 +107,7 @@ class ClassRun:
 
     def _hash_submission(self, submission: Submission) -> str:
         files = (str(submission.path), submission.content, submission.helpers)
-        grader = (self._exercise_hashes[submission.exercise], self._pool.seed)
-        return hashlib.sha256(repr((files, grader)).encode()).hexdigest()[:16]
+        return hashlib.sha256(repr((files, self._pool.seed)).encode()).hexdigest()[:16]
 
     def build_course(self, settings: Course | None = None) -> Course:
         """Return `settings` with the learners' records, sorted by name, and the groups of similar answers."""
@@ -136,6 +149,13 @@ class ClassRun:
             grades[exercise.id] = self.grades.get(submission, not_reached)
 
         before = self._earlier.get(label, Record(label, ()))  # it has what a roster said, if this run has none
+        last = {stamp.exercise: stamp for stamp in learner.hand_ins if stamp.exercise in grades}
+        hand_ins = tuple(
+            stamp._replace(points=grades[stamp.exercise].points) if stamp in last.values() else stamp
+            for stamp in learner.hand_ins
+        )
+        worse_work = describe_worse_work(hand_ins)
+        renewed = (*learner.roster_flags, *worse_work)
         has_roster_id = learner.has_roster_id or not learner.id
         return Record(
             learner=learner.name,
@@ -144,7 +164,7 @@ class ClassRun:
             late=tuple(learner.late),
             id=learner.id or before.id,
             not_graded=tuple((str(path), why) for path, why in learner.not_graded.items()),
-            flags=tuple(self._list_review_flags(label)),
+            flags=(*self._list_review_flags(label), *worse_work),
             assigned=sum(
                 grades[name].possible if name in grades else self.exercises[name].points
                 for name in self.found.assigned
@@ -152,7 +172,7 @@ class ClassRun:
             missing=tuple(name for name in self.found.assigned if name not in grades),
             unique_name=label if label != learner.name else "",
             roster_name=learner.roster_name or before.roster_name,
-            origin=Origin(learner.email, learner.team, has_roster_id, learner.feedback_path, learner.hand_ins),
+            origin=Origin(learner.email, learner.team, has_roster_id, learner.feedback_path, hand_ins, renewed),
         )
 
     def _list_review_flags(self, label: str) -> list[str]:
@@ -173,7 +193,7 @@ def _hash_exercise(exercise: Exercise) -> str:
     """Return a hash that changes when jobkit is upgraded, and when a teacher edits their exercise."""
     paths = [path for path in exercise.folder.rglob("*") if path.is_file() and path.suffix != ".pyc"]
     contents = [path.read_bytes() for path in sorted(paths)]
-    return hashlib.sha256(repr((version("jobkit"), contents)).encode()).hexdigest()
+    return hashlib.sha256(repr((version("jobkit"), contents)).encode()).hexdigest()[:16]
 
 
 def _list_answers(exercise: Exercise, records: list[Record]) -> list[SubmittedAnswer]:

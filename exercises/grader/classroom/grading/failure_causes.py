@@ -70,8 +70,8 @@ def describe_costly_slip(result: Result, exercise: Exercise, source: str) -> str
     if 2 * cost <= result.possible:
         return ""
     return (
-        f"A single mistake may have cost {cost} of {result.possible} points. The check {first.name} fails, "
-        "and others fail in the same way or were skipped."
+        f"A single mistake may have cost {cost} of {result.possible} points. Those checks fail in the same "
+        "way, or were skipped."
     )
 
 

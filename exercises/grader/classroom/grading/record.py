@@ -60,7 +60,8 @@ class Grade:
         note: What was done to grade it, or why it doesn't load.
         flag: What the teacher has to decide about its points.
         code: The name and the text of each file that ran, the answer first. The report counts these lines.
-        digest: A hash of all that decides the grade: the files, the exercise, the seed and jobkit's version.
+        digest: A hash of the files and the seed.
+        checks_digest: A hash of the exercise and jobkit's version.
     """
 
     exercise: str
@@ -78,6 +79,7 @@ class Grade:
     flag: str = ""
     code: tuple[tuple[str, str], ...] = ()
     digest: str = ""
+    checks_digest: str = ""
 
     @property
     def short(self) -> str:
@@ -145,6 +147,7 @@ class Origin(NamedTuple):
     has_roster_id: bool = False
     feedback_path: str = ""
     hand_ins: tuple[HandInStamp, ...] = ()
+    renewed_flags: tuple[str, ...] = ()  # those that each run works out again
 
 
 @dataclass(frozen=True, slots=True)
@@ -302,7 +305,10 @@ class Record:
             comment=saved.get("comment", ""),
             is_settled=saved.get("is_settled", False),
             not_uploaded=saved.get("not_uploaded", ""),
-            origin=origin._replace(hand_ins=tuple(HandInStamp(*stamp) for stamp in origin.hand_ins)),
+            origin=origin._replace(
+                renewed_flags=tuple(origin.renewed_flags),
+                hand_ins=tuple(HandInStamp(*stamp) for stamp in origin.hand_ins),
+            ),
         )
 
 

@@ -58,9 +58,7 @@ def add_learner(
     """
     first = uploads[0]
     learner = Learner(first.name, first.id, first.email, flags=[first.doubt] if first.doubt else [])
-    last = max(uploads, key=lambda upload: upload.order)
-    learner.feedback_path = last.feedback_path
-    learner.upload_order = last.submitted_at or (0 if last.is_numbered_by_attempt else last.number)
+    learner.feedback_path = max(uploads, key=lambda upload: upload.order).feedback_path
     label = download.add(learner, has_namesake=has_namesake)
 
     # Every file starts as not graded. Those that get used are taken off that list below.
@@ -81,6 +79,7 @@ def add_learner(
             choice.best.content,
             _get_helper_contents(helpers, facts),
             alternatives,
+            order=answer.submitted_at or (0 if answer.is_numbered_by_attempt else answer.number),
         )
         download.submissions.append(submission)
         if submission.ambiguous_answer_flag:

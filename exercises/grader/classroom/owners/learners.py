@@ -17,15 +17,17 @@ from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 
 MAX_LEARNERS = 5_000
-APPEAL = "--learner"  # stands for the download's name, if the teacher has named its student
+APPEAL = "--learner"  # stands for the download's path, if the teacher has named its student
 
 
 class HandInStamp(NamedTuple):
-    """The name of a download, a hash of a learner's work in it, and that work's `Learner.upload_order`."""
+    """An answer that was graded: its download's path, a hash of its content, and its `Submission.order`."""
 
+    exercise: str
     source: str
     digest: str
     order: float
+    points: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +48,8 @@ class AlternativeAnswer:
 class Submission:
     """One file to grade.
 
-    `learner` is the learner's label. `helpers` has the learner's modules that the file imports.
+    `learner` is the learner's label. `helpers` has the learner's modules that the file imports. `order` is the
+    course system's time or number of the upload, or 0.
     """
 
     learner: str
@@ -55,6 +58,7 @@ class Submission:
     content: bytes = field(default=b"", compare=False, repr=False)
     helpers: Mapping[str, bytes] = field(default_factory=dict, compare=False, repr=False)
     alternatives: Sequence[AlternativeAnswer] = field(default=(), compare=False, repr=False)
+    order: float = field(default=0, compare=False)
 
     @property
     def ambiguous_answer_flag(self) -> str:
@@ -94,8 +98,8 @@ class Learner:
         roster_ids: Their ids and logins on the roster.
         has_roster_id: Whether `id` is the roster's.
         feedback_path: Where their report belongs in a zip file for the course system; empty if nowhere.
-        upload_order: The course system's time or number of their last upload; 0 if it has none.
-        hand_ins: Their work in each download that was graded, the one that counts last.
+        hand_ins: Their answers that were graded in any run, oldest first.
+        roster_flags: Those of `flags` that a roster has caused.
         is_kept: Whether all their results are from an earlier run.
     """
 
@@ -112,8 +116,8 @@ class Learner:
     roster_ids: tuple[str, ...] = ()
     has_roster_id: bool = False
     feedback_path: str = ""
-    upload_order: float = 0
     hand_ins: tuple[HandInStamp, ...] = ()
+    roster_flags: tuple[str, ...] = ()
     is_kept: bool = False
 
 

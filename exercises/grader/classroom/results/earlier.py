@@ -1,10 +1,5 @@
-"""Joins a download with the results of earlier runs, so that a regrade changes only the students in it.
+"""Joins a download with the results of earlier runs, so that a regrade changes only the students in it."""
 
-A *hand-in* is the work that one download has from a student. A record lists the hand-ins that it was graded
-from, so running the class's download again doesn't undo an appeal.
-"""
-
-import hashlib
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
@@ -13,7 +8,8 @@ from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.grading.record import Course, Record
 from exercises.grader.classroom.owners.layouts import PLAIN
-from exercises.grader.classroom.owners.learners import APPEAL, HandInStamp, Learner, SortedDownload, Submission
+from exercises.grader.classroom.owners.learners import APPEAL, Learner, SortedDownload, Submission
+from exercises.grader.classroom.results.hand_ins import list_counting_stamps, stamp_hand_in
 from exercises.grader.classroom.results.students import StudentIndex
 from exercises.grader.classroom.rosters.matching import match_learners
 from exercises.grader.classroom.rosters.roster import Roster
@@ -24,18 +20,17 @@ def join_earlier_results(
 ) -> dict[str, Record]:
     """Add the earlier results' students to a download, and return their records by their labels in it.
 
-    `source` is the download's name, or `APPEAL`. `has_only` means that --only has named the exercises.
+    `source` is the download's path, or `APPEAL`. `has_only` means that --only has named the exercises.
 
     Raises:
         ExerciseError: The download doesn't fit the earlier results.
     """
-    _require_same_class(download, earlier)
     records = _find_records(download, earlier, roster, is_named=source == APPEAL)
+    _require_same_class(download, earlier, found=len(records))
     arrivals = download.learners
     work: dict[str, list[Submission]] = {label: [] for label in arrivals}
     for submission in download.submissions:
         work[submission.learner].append(submission)
-    stamps = {label: _stamp_hand_in(source, learner, work[label]) for label, learner in arrivals.items()}
 
     # The roster says anew who handed in nothing.
     by_label = {record.label: record for record in earlier.records if record.has_work}
@@ -43,13 +38,18 @@ def join_earlier_results(
     download.submissions = []
     for label, learner in arrivals.items():
         record = records.get(label, Record(label, ()))
-        history = record.origin.hand_ins
-        if _is_replaced(stamps[label], history, download.learners.get(record.label)):
-            continue
+        stamps = stamp_hand_in(source, learner, work[label])
         if record.has_work:
+            kept = download.learners[record.label]
+            stamps = list_counting_stamps(stamps, kept)
+            if not stamps:
+                continue
+            counting = {stamp.exercise for stamp in stamps}
+            work[label] = [submission for submission in work[label] if submission.exercise in counting]
             is_by_hand = source == APPEAL or download.layout != (earlier.layout or PLAIN)
-            _carry_over(learner, record, work[label], is_by_hand=is_by_hand)
-        learner.hand_ins = (*(stamp for stamp in history if stamp != stamps[label]), stamps[label])
+            _carry_over(learner, kept, record, work[label], is_by_hand=is_by_hand)
+        history = [stamp for stamp in record.origin.hand_ins if stamp._replace(points=0) not in stamps]
+        learner.hand_ins = (*history, *stamps)
 
         has_namesake = label != learner.name
         new_label = record.label if record.has_work else download.add(learner, has_namesake=has_namesake)
@@ -59,8 +59,7 @@ def join_earlier_results(
 
     matched = {record.label for record in records.values()}
     absent = [record for record in earlier.records if record.label not in matched]
-    if source != APPEAL:
-        _handle_moved_work(download, absent, source)
+    _handle_moved_work(download, absent, source)
     for record in absent:
         if roster is None and not record.has_work:
             download.add(replace(_restore_learner(record), id=record.id, is_missing=True))
@@ -68,33 +67,17 @@ def join_earlier_results(
     return by_label
 
 
-def _require_same_class(download: SortedDownload, earlier: Course) -> None:
+def _require_same_class(download: SortedDownload, earlier: Course, found: int) -> None:
     if PLAIN not in {download.layout, earlier.layout or PLAIN} and download.layout != earlier.layout:
         raise ExerciseError(f"The earlier results are from {earlier.layout}. Choose a new folder with --out.")
+    names = {record.learner for record in earlier.records}
+    if not found and len([learner for learner in download.learners.values() if learner.name in names]) > 1:
+        raise ExerciseError(
+            "These students have other ids than before. For another assignment, choose a new --out."
+        )
     teams = {record.origin.team for record in earlier.records}
     if team := next((learner.name for learner in download.learners.values() if learner.name in teams), ""):
         raise ExerciseError(f"{team} is a group in the earlier results. Pass the list of its members again.")
-
-
-def _is_replaced(stamp: HandInStamp, history: Sequence[HandInStamp], kept: Learner | None) -> bool:
-    """Return whether later work has replaced this hand-in. If that is only likely, flag the `kept` learner."""
-    if not history or kept is None or stamp.source == APPEAL:
-        return False
-    *before, last = history
-    if stamp.order and any(stamp.order < other.order for other in history):
-        return True
-    is_known = any(stamp.digest == other.digest for other in before)
-    if last.source == APPEAL:
-        return is_known
-    # If the last download has changed back, that change is the newest.
-    if not is_known or stamp.digest == last.digest or stamp.source == last.source:
-        return False
-    if stamp not in before:
-        kept.flags.append(
-            f"{stamp.source} has the student's earlier work again, but the work from {last.source} is graded. "
-            "To grade the earlier work, use --learner."
-        )
-    return True
 
 
 def _find_records(
@@ -138,13 +121,16 @@ def _handle_moved_work(download: SortedDownload, absent: Sequence[Record], sourc
     arrivals = [learner for learner in download.learners.values() if not learner.is_kept]
     owners = {learner.hand_ins[-1].digest: learner for learner in arrivals}
     for record in absent:
-        for stamp in record.origin.hand_ins[-1:]:
-            owner = owners.get(stamp.digest)
-            if owner and owner.team == record.learner:  # a roster now names the group's members
-                del download.learners[record.label]
-            elif owner and record.points and stamp.source == source:
-                flag = f"{source} now has this work under the name {owner.name}. Whose is it?"
-                download.learners[record.label].flags.append(flag)
+        stamp = record.origin.hand_ins[-1] if record.origin.hand_ins else None
+        if stamp is None or (owner := owners.get(stamp.digest)) is None:
+            continue
+        # The teacher has corrected a name that no roster knew, or has listed a group's members.
+        was_unknown = stamp.source == source != APPEAL and not record.id and record.origin.renewed_flags
+        if was_unknown or owner.team == record.learner:
+            del download.learners[record.label]
+        elif record.points and stamp.source == source and not owner.team:
+            flag = f"The same file was later graded as {owner.name}'s. Whose is it?"
+            download.learners[record.label].flags.append(flag)
 
 
 def _identify(learner: Learner) -> tuple[str, str, str]:
@@ -160,7 +146,7 @@ def _restore_learner(record: Record) -> Learner:
         not_graded={PurePosixPath(path): why for path, why in record.not_graded},
         older=list(record.older),
         late=list(record.late),
-        flags=list(record.flags),
+        flags=[flag for flag in record.flags if flag not in origin.renewed_flags],
         team=origin.team,
         roster_name=record.roster_name,
         feedback_path=origin.feedback_path,
@@ -169,15 +155,10 @@ def _restore_learner(record: Record) -> Learner:
     )
 
 
-def _stamp_hand_in(source: str, learner: Learner, work: Sequence[Submission]) -> HandInStamp:
-    answers = [(submission.exercise, submission.content, [*submission.helpers.values()]) for submission in work]
-    files = repr(answers) if answers else repr(sorted(path.name for path in learner.not_graded))
-    return HandInStamp(source, hashlib.sha256(files.encode()).hexdigest()[:16], learner.upload_order)
-
-
-def _carry_over(learner: Learner, record: Record, work: Sequence[Submission], *, is_by_hand: bool) -> None:
+def _carry_over(
+    learner: Learner, before: Learner, record: Record, work: Sequence[Submission], *, is_by_hand: bool
+) -> None:
     """Give a learner what their earlier record says, and their new hand-in doesn't replace."""
-    before = _restore_learner(record)
     if not learner.id:
         learner.name = before.name
         learner.id = before.id
@@ -187,7 +168,8 @@ def _carry_over(learner: Learner, record: Record, work: Sequence[Submission], *,
     regraded = {submission.exercise for submission in work}
     kept = {grade.short for grade in record.grades if grade.exercise not in regraded}
     if kept:
-        learner.flags += [flag for flag in before.flags if flag not in learner.flags]
+        names = list(map(shorten_exercise_id, regraded))
+        learner.flags += [flag for flag in before.flags if not any(name in flag for name in names)]
     if is_by_hand:  # the time of an appeal doesn't make the homework late
         learner.late = before.late
     else:

@@ -41,7 +41,10 @@ def pack_feedback(course: Course) -> Feedback:
     with zipfile.ZipFile(content, "w") as archive:
         for path, readers in by_path.items():
             # A whole group reads the one file, so it can't have points or a comment for one member.
-            if len({(record.marks, record.comment, record.origin.hand_ins[-1:]) for record in readers}) > 1:
+            results = [
+                (record.marks, record.comment, [grade.code for grade in record.grades]) for record in readers
+            ]
+            if results.count(results[0]) < len(results):
                 left |= {record.label: "the results differ within their group" for record in readers}
             elif readers[0].final is not None and not any(record.not_uploaded for record in readers):
                 report = page(readers[0], as_text=path.endswith(".txt"), for_group=len(readers) > 1)

@@ -6,7 +6,7 @@ from dataclasses import replace
 from exercises.grader.classroom.grading.record import Mark, Record, Scale
 from exercises.grader.classroom.results.adjustments import ADJUSTMENTS, Adjustment, Adjustments
 
-NOTHING_TO_CHANGE = f"{ADJUSTMENTS} has a change, but there are no points to change. Give the points instead."
+NEEDS_POINTS = f"{ADJUSTMENTS} has a row for this student, but they have no computed points. Give points."
 
 
 def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments) -> Record:
@@ -17,17 +17,17 @@ def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments)
     own = [adjustments.get((record.label, scale)) for scale in scales]
     marks = [_build_mark(record, scale, adjustment) for scale, adjustment in zip(scales, own, strict=True)]
 
-    flags = [flag for flag in record.flags if flag != NOTHING_TO_CHANGE]
+    flags = [flag for flag in record.flags if flag != NEEDS_POINTS]
     is_settled = any(own) and any(mark.final is not None for mark in marks)
     for scale, mark, adjustment in zip(scales, marks, own, strict=True):
-        if mark.final is None and any(grade.exercise in scale.exercises for grade in record.problems):
+        is_ungraded = any(grade.exercise in scale.exercises for grade in record.problems)
+        if mark.final is not None:
+            # A flag may be about this column.
+            is_settled = is_settled and (adjustment is not None or not record.doubts)
+        elif adjustment and (is_ungraded or record.doubts or adjustment.change is not None):
+            flags.append(NEEDS_POINTS)
             is_settled = False
-        elif (
-            mark.final is not None and adjustment is None and record.doubts
-        ):  # the flag may be about this column
-            is_settled = False
-        elif mark.final is None and adjustment and adjustment.change is not None:
-            flags.append(NOTHING_TO_CHANGE)
+        elif is_ungraded:
             is_settled = False
 
     comment = "\n".join(adjustment.comment for adjustment in own if adjustment and adjustment.comment)
