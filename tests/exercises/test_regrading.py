@@ -163,6 +163,8 @@ def test_each_exercise_has_its_own_order_of_work():
 def test_an_appeal_under_the_wrong_name_is_flagged():
     regrade("Zoë Tesk", RIGHT)
     assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (1, ["24", "24", "", ""])
+    for name in "learners/teskzoë.html", "gradescope/teskzoë/results.json":
+        assert "piet" not in (RESULTS / name).read_text(encoding="utf-8").lower()
     assert regrade("Zoë Tesk", ANSWERS[103, "Zoë", "Tesk"]).exit_code == 0
 
 

@@ -12,7 +12,7 @@ watch.py           watch; file_changes.py notices a saved file
 course.py          progress
 mission.py         mission; mission_lines.py has what it prints
 serve.py           lab, board
-classroom.py       grade; class_plan.py reads the download, and class_report.py has the printed lines
+classroom.py       grade; class_plan.py reads the download, and class_report.py and class_summary.py print
 handouts.py        notebook, autograder
 verify.py          verify; with verify_processes.py and verify_missions.py
 queue.py           the options that choose a live queue

@@ -151,6 +151,47 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     )
     for exercise in download.assigned:
         find(exercise)  # it raises if the earlier results are for an exercise that isn't available now
+    class_list, gradebook = _apply_rosters(download, rosters, options, exercises, earlier)
+
+    show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
+    show(class_report.describe_deadline(download, options.due))
+    possible = tuple(exercises[name].points for name in download.assigned)
+    scales = [Scale("", tuple(download.assigned), possible, options.max_points or sum(possible))]
+    if gradebook:
+        scales = gradebook.book.list_scales()
+    elif (folder / GRADEBOOK).exists():
+        advice = download.doubts[-1] if options.gradebook else "Pass --gradebook again."
+        raise ExerciseError(f"Nothing was graded, because {folder / GRADEBOOK} would be out of date. {advice}")
+    _require_same_scale(download, earlier, scales)
+
+    return GradingPlan(
+        download=download,
+        class_list=class_list,
+        gradebook=gradebook,
+        scales=scales,
+        adjustments=read_adjustments(folder, download.learners, scales),
+        folder=folder,
+        earlier=earlier,
+        earlier_records=earlier_records,
+        settings=Course(
+            records=(),
+            tasks=options.tasks,
+            assignment=assignment,
+            ownerless=ownerless,
+            has_only=bool(options.only),
+            due=options.due.isoformat() if options.due else "",
+        ),
+    )
+
+
+def _apply_rosters(
+    download: SortedDownload,
+    rosters: Sequence[Roster],
+    options: GradeOptions,
+    exercises: Mapping[str, Exercise],
+    earlier: Course,
+) -> tuple[RosterMatches | None, PlannedGradebook | None]:
+    """Flag what the teacher's lists leave in doubt, and return the plan's `class_list` and `gradebook`."""
     own_flags = {label: set(learner.flags) for label, learner in download.learners.items()}
     matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
 
@@ -171,36 +212,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
             flag_missing_submissions(download, roster, matches, awaits_grading=lambda _entry: False)
     for label, learner in download.learners.items():
         learner.roster_flags = tuple(flag for flag in learner.flags if flag not in own_flags.get(label, ()))
-
-    show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
-    show(class_report.describe_deadline(download, options.due))
-    possible = tuple(exercises[name].points for name in download.assigned)
-    scales = [Scale("", tuple(download.assigned), possible, options.max_points or sum(possible))]
-    if gradebook:
-        scales = gradebook.book.list_scales()
-    elif (folder / GRADEBOOK).exists():
-        advice = download.doubts[-1] if options.gradebook else "Pass --gradebook again."
-        raise ExerciseError(f"Nothing was graded, because {folder / GRADEBOOK} would be out of date. {advice}")
-    _require_same_scale(download, earlier, scales)
-
-    return GradingPlan(
-        download=download,
-        class_list=matched[-1].matches if matched else None,
-        gradebook=gradebook,
-        scales=scales,
-        adjustments=read_adjustments(folder, download.learners, scales),
-        folder=folder,
-        earlier=earlier,
-        earlier_records=earlier_records,
-        settings=Course(
-            records=(),
-            tasks=options.tasks,
-            assignment=assignment,
-            ownerless=ownerless,
-            has_only=bool(options.only),
-            due=options.due.isoformat() if options.due else "",
-        ),
-    )
+    return matched[-1].matches if matched else None, gradebook
 
 
 def _require_same_scale(download: SortedDownload, earlier: Course, scales: Sequence[Scale]) -> None:

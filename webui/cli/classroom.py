@@ -3,7 +3,8 @@
 It has three steps. `class_plan.py` finds out who handed in which files, `_grade_submissions` checks every
 answer, and `_write_results` writes the folder and prints the points. --dry-run ends after the first step.
 
-The printed lines are in `class_report.py`, and the grading itself is in `exercises/grader/classroom/`.
+The printed lines are in `class_report.py` and `class_summary.py`. The grading itself is in
+`exercises/grader/classroom/`.
 """
 
 import math
@@ -37,7 +38,7 @@ from exercises.grader.classroom.api import (
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
 from exercises.grader.running import MAX_SEED, count_usable_processors
 from exercises.system.files import make_private_folder
-from webui.cli import class_report
+from webui.cli import class_report, class_summary
 from webui.cli.class_plan import GradeOptions, GradingPlan, plan_grading
 from webui.cli.common import warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
@@ -255,7 +256,9 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
         records = [replace(record, not_uploaded=filled.left.get(record.label, "")) for record in records]
         files[GRADEBOOK] = filled.content
         uploads = [
-            *class_report.describe_gradebook(filled, records, plan.folder / GRADEBOOK, len(book.roster.entries))
+            *class_summary.describe_gradebook(
+                filled, records, plan.folder / GRADEBOOK, len(book.roster.entries)
+            )
         ]
     course = replace(course, records=tuple(records))
 
@@ -265,18 +268,18 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
         feedback = pack_feedback(course) if course.layout in UPLOAD_MENUS else None
         if feedback:
             files[FEEDBACK] = feedback.content
-        uploads += class_report.describe_feedback(feedback, course.layout, plan.folder)
+        uploads += class_summary.describe_feedback(feedback, course.layout, plan.folder)
     edited = write_results(plan.folder, files | build_result_files(course, formats))
 
-    show(class_report.summarize_grades(course, hidden=set(plan.download.kept)))
-    show(class_report.describe_changes(course, plan.earlier_records))
+    show(class_summary.summarize_grades(course, hidden=set(plan.download.kept)))
+    show(class_summary.describe_changes(course, plan.earlier_records))
     show(uploads)
-    warnings = class_report.list_outdated_adjustments(course, plan.earlier_records)
-    warnings += class_report.describe_older_checks(course, run)
+    warnings = class_summary.list_outdated_adjustments(course, plan.earlier_records)
+    warnings += class_summary.describe_older_checks(course, run)
     if edited:
-        warnings.append(class_report.describe_edited_files(edited))
+        warnings.append(class_summary.describe_edited_files(edited))
     for warning in warnings:
         warn(warning)
     is_ready = not (warnings or course.doubts or any(record.needs_review for record in records))
-    show([class_report.build_closing_line(course, plan.folder, is_stopped=run.stopped, is_ready=is_ready)])
+    show([class_summary.build_closing_line(course, plan.folder, is_stopped=run.stopped, is_ready=is_ready)])
     return is_ready

@@ -45,8 +45,7 @@ def _build_summary_lines(record: Record) -> Iterator[str]:
         yield f"Your teacher has changed your points by {record.adjustment:+g}."
     if record.comment:
         yield f"Your teacher's comment: {record.comment}"
-    if record.needs_review:
-        yield from record.flags
+    yield from record.flags
     for exercise in record.missing:
         yield f"{shorten_exercise_id(exercise)}: no answer found. Hand in a file named {exercise}.py."
     jobkits_last = sorted(record.not_graded, key=lambda entry: entry[1] == JOBKITS_FILE)

@@ -1,7 +1,7 @@
 """Keeps a class's results, from the first run to the last appeal.
 
 earlier.py      joins a download with the results that the folder has already
-hand_ins.py     decides for it which of a student's files counts
+hand_ins.py     decides which of a student's files counts
 adjustments.py  reads the teacher's points and comments
 students.py     finds the student that a name or an id means
 marks.py        turns grades and adjustments into the gradebook's points

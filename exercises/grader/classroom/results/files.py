@@ -37,7 +37,8 @@ def build_result_files(course: Course, formats: Collection[str]) -> dict[str, by
         if "html" in formats:
             texts[f"learners/{name}.html"] = page(record)
         if "gradescope" in formats:
-            texts[f"gradescope/{name}/results.json"] = format_gradescope_json(record)
+            without_flags = replace(record, flags=())  # the student reads this, and a flag can name a classmate
+            texts[f"gradescope/{name}/results.json"] = format_gradescope_json(without_flags)
         if "github" in formats:
             result = format_github_json(record)
             texts[f"github/{name}.json"] = result

@@ -18,6 +18,7 @@ def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments)
     marks = [_build_mark(record, scale, adjustment) for scale, adjustment in zip(scales, own, strict=True)]
 
     flags = [flag for flag in record.flags if flag != NEEDS_POINTS]
+    record = replace(record, flags=tuple(flags))
     is_settled = any(own) and any(mark.final is not None for mark in marks)
     for scale, mark, adjustment in zip(scales, marks, own, strict=True):
         is_ungraded = any(grade.exercise in scale.exercises for grade in record.problems)
