@@ -197,10 +197,8 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     assert sum(test["score"] for test in github["tests"]) == 10
 
     appeal = regrade("Piet Malk", RIGHT)
-    assert (appeal.exit_code, read_gradebook()) == (1, ["24", "22", "7.5", "5"])
-    assert "now has 24 computed points, but adjustments.csv still has a row" in appeal.stderr
+    assert (appeal.exit_code, read_gradebook()) == (0, ["24", "22", "7.5", "5"])
     assert "Orla" not in appeal.output.partition("Grading")[2]
-    assert grade().exit_code == 0
     assert (RESULTS / "adjustments.csv").read_bytes() == typed
 
     edit(RESULTS / "adjustments.csv", "7.5", "")
@@ -211,6 +209,29 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     assert (grade().exit_code, read_folder()) == (2, before)
     (RESULTS / "adjustments.csv").unlink()
     assert "adjustments.csv is missing" in grade().output
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("small_exercise")
+@pytest.mark.parametrize(
+    ("row", "new_work", "meanwhile"),
+    [
+        (["Runa Dorr", "0", "", "Missing."], RIGHT, ["24", "22", "24", "0"]),
+        (["Piet Malk", "", "", "Missing."], "def broken(:", ["24", "", "24", ""]),
+    ],
+    ids=["points", "a comment"],
+)
+def test_a_row_about_earlier_work_needs_a_review_until_it_is_edited(row, new_work, meanwhile):
+    set_up_week()
+    grade()
+    adjust(row)
+    assert grade().exit_code == 0
+
+    regrade(row[0], new_work)
+    assert (grade().exit_code, read_gradebook()) == (1, meanwhile)
+    assert f"{row[0]} has new work since you wrote row 6" in (RESULTS / "class.html").read_text("utf-8")
+    edit(RESULTS / "adjustments.csv", "Missing.", "Seen.")
+    assert (grade().exit_code, "0" in read_gradebook()) == (0, True)
 
 
 @pytest.mark.slow

@@ -183,7 +183,7 @@ def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:
         '<td>The first comes first.</td><td class="number">4 of 4</td><td>1</td>',
         '<td>It ends.</td><td class="number">0 of 3</td>',
         "<td>ada; zoe</td><td>each other</td></tr>",
-        "<td>unknown</td><td>&lt;/script&gt;",
+        "<td></td><td>&lt;/script&gt;",
         "seed 4711",
         "<td>Not graded: The grader failed",
     ):

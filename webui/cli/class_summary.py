@@ -100,20 +100,6 @@ def _list_code(record: Record) -> list[str]:
     return [grade.code[0][1] for grade in record.grades if grade.code]
 
 
-def list_outdated_adjustments(course: Course, earlier: Mapping[str, Record]) -> list[str]:
-    """Return a warning for each learner with new work, whose adjustment may be about their earlier work."""
-    warnings = []
-    for record in course.records:
-        has_new_work = record.label not in earlier or _is_regraded(record, earlier)
-        if record.is_settled and record.has_work and earlier and has_new_work:
-            warnings.append(
-                f"{_get_name(record)} now has {format_points(record.computed) or 'no'} computed points, but "
-                f"{ADJUSTMENTS} still has a row for them, which gives {format_points(record.final)}. "
-                "If that row is about their earlier work, clear it and run this command again."
-            )
-    return warnings
-
-
 def _format_grade(grade: Grade) -> str:
     """Return a grade as text with the exercise and its points, such as "newest_wins 4/10".
 

@@ -27,9 +27,9 @@ from exercises.grader.classroom.api import (
     UPLOAD_MENUS,
     ClassRun,
     WorkerPool,
-    add_marks,
     build_blank_adjustments,
     build_result_files,
+    mark_class,
     narrow_to_tasks,
     pack_feedback,
     parse_task_numbers,
@@ -246,8 +246,8 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
 
     Return whether the results are ready to upload without a review.
     """
-    course = run.build_course(plan.settings)
-    records = [add_marks(record, plan.scales, plan.adjustments) for record in course.records]
+    course = mark_class(run.build_course(plan.settings), plan.scales, plan.adjustments, plan.earlier)
+    records = list(course.records)
     files = {ADJUSTMENTS: build_blank_adjustments(plan.download.learners, plan.scales)}
     uploads = []
     if plan.gradebook:
@@ -274,8 +274,7 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
     show(class_summary.summarize_grades(course, hidden=set(plan.download.kept)))
     show(class_summary.describe_changes(course, plan.earlier_records))
     show(uploads)
-    warnings = class_summary.list_outdated_adjustments(course, plan.earlier_records)
-    warnings += class_summary.describe_older_checks(course, run)
+    warnings = class_summary.describe_older_checks(course, run)
     if edited:
         warnings.append(class_summary.describe_edited_files(edited))
     for warning in warnings:

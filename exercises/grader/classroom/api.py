@@ -32,7 +32,7 @@ from exercises.grader.classroom.results.earlier import join_earlier_results
 from exercises.grader.classroom.results.feedback import FEEDBACK, UPLOAD_MENUS, Feedback, pack_feedback
 from exercises.grader.classroom.results.files import FORMATS, GRADEBOOK, build_result_files
 from exercises.grader.classroom.results.folder import read_results, write_results
-from exercises.grader.classroom.results.marks import add_marks
+from exercises.grader.classroom.results.marks import mark_class
 from exercises.grader.classroom.rosters.enrolment import (
     apply_roster_matches,
     copy_lateness,
@@ -76,7 +76,6 @@ __all__ = [
     "Scale",
     "SortedDownload",
     "WorkerPool",
-    "add_marks",
     "apply_roster_matches",
     "build_blank_adjustments",
     "build_enrollment_check",
@@ -89,6 +88,7 @@ __all__ = [
     "format_points",
     "format_tasks_label",
     "join_earlier_results",
+    "mark_class",
     "match_learners",
     "match_missing_learners",
     "narrow_to_tasks",

@@ -279,7 +279,7 @@ def _build_similarity_rows(course: Course, exercise_id: str) -> Iterator[Row]:
 
 def _build_review_rows(course: Course) -> Iterator[Row]:
     """Yield a table row with the learner and the reason for each problem that the teacher must review."""
-    yield from (("unknown", doubt) for doubt in course.doubts)
+    yield from (("", doubt) for doubt in course.doubts)
     for record in course.records:
         if record.needs_review:
             headlines = [_read_headline(grade) for grade in record.grades if grade.flag and grade.points]

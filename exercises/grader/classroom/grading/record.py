@@ -343,6 +343,7 @@ class Course:
     ownerless: Mapping[str, Sequence[str]] = field(default_factory=dict)  # doubts about files, by download
     has_only: bool = False  # whether --only has named the exercises
     due: str = ""  # the deadline from --due, in ISO format
+    adjusted_work: Mapping[str, str] = field(default_factory=dict)  # the work that each adjustment was made for
 
     def as_json(self) -> dict[str, Any]:
         """Return what grades.json holds."""
@@ -359,6 +360,7 @@ class Course:
             "ownerless": self.ownerless,
             "has_only": self.has_only,
             "due": self.due,
+            "adjusted_work": self.adjusted_work,
         }
 
     @classmethod
@@ -381,6 +383,7 @@ class Course:
             ownerless=saved.get("ownerless", {}),
             has_only=saved.get("has_only", False),
             due=saved.get("due", ""),
+            adjusted_work=saved.get("adjusted_work", {}),
         )
 
 

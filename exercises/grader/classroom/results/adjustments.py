@@ -38,6 +38,12 @@ class Adjustment:
     points: float | None
     change: float | None
     comment: str
+    student: str = ""  # as typed
+
+    @property
+    def key(self) -> str:
+        """A text that changes when the teacher edits the row, but not when a spreadsheet saves or sorts it."""
+        return repr((self.student, self.points, self.change, self.comment))
 
 
 Adjustments = dict[tuple[str, Scale], Adjustment]
@@ -163,7 +169,7 @@ def _parse_adjustment(row: int, cells: Mapping[str, str], scale: Scale, headings
                 f"Its points are out of {heading['maximum']}, but this run's are out of {scale.maximum:g}. "
                 "Pass the same options as before, or convert the numbers and correct the heading."
             )
-    return Adjustment(row, points, change, comment)
+    return Adjustment(row, points, change, comment, cells["student"])
 
 
 def _parse_number(text: str, scale: Scale) -> float | None:

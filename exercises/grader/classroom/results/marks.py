@@ -3,13 +3,44 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from exercises.grader.classroom.grading.record import Mark, Record, Scale
+from exercises.grader.classroom.grading.record import Course, Mark, Record, Scale
 from exercises.grader.classroom.results.adjustments import ADJUSTMENTS, Adjustment, Adjustments
 
 NEEDS_POINTS = f"{ADJUSTMENTS} has a row for this student, but they have no computed points. Give points."
 
 
-def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments) -> Record:
+def mark_class(course: Course, scales: Sequence[Scale], adjustments: Adjustments, earlier: Course) -> Course:
+    """Return the class with everybody's marks, and with a doubt for each adjustment that may be out of date."""
+    records = {record.label: record for record in course.records}
+    adjusted_work = {}
+    outdated = set()
+    doubts = list(course.doubts)
+    for (label, scale), adjustment in adjustments.items():
+        record = records[label]
+        digests = {stamp.exercise: stamp.digest for stamp in record.origin.hand_ins}
+        work = " ".join(digests.get(exercise, "") for exercise in scale.exercises)
+        key = f"{scale.exercises} {adjustment.key}"
+        adjusted_work[key] = earlier.adjusted_work.get(key, work)
+        if adjusted_work[key] == work:
+            continue
+        if adjustment.points is None:
+            outdated.add(label)
+        if adjustment.points is not None or record.doubts:
+            doubts.append(
+                f"{adjustment.student} has new work since you wrote row {adjustment.row} of {ADJUSTMENTS}. "
+                "Clear that row, or edit its comment to confirm it."
+            )
+
+    marked = [
+        add_marks(record, scales, adjustments, can_settle=record.label not in outdated)
+        for record in course.records
+    ]
+    return replace(course, records=tuple(marked), doubts=tuple(doubts), adjusted_work=adjusted_work)
+
+
+def add_marks(
+    record: Record, scales: Sequence[Scale], adjustments: Adjustments, *, can_settle: bool = True
+) -> Record:
     """Return a record with its mark for each of the gradebook's columns.
 
     An adjustment settles the learner's flags, unless that would count an ungraded answer as 0 points.
@@ -20,6 +51,8 @@ def add_marks(record: Record, scales: Sequence[Scale], adjustments: Adjustments)
     flags = [flag for flag in record.flags if flag != NEEDS_POINTS]
     record = replace(record, flags=tuple(flags))
     is_settled = any(own) and any(mark.final is not None for mark in marks)
+    if record.doubts and not can_settle:
+        is_settled = False
     for scale, mark, adjustment in zip(scales, marks, own, strict=True):
         is_ungraded = any(grade.exercise in scale.exercises for grade in record.problems)
         if mark.final is not None:
