@@ -11,7 +11,7 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
-from tests.exercises.classes import packed, table_in
+from tests.exercises.classes import RATE_LIMIT, packed, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until
@@ -215,9 +215,8 @@ def test_a_week_is_graded_adjusted_and_appealed(shell):
 def test_an_exercise_of_ones_own_is_made_verified_and_graded(shell):
     new, verify, grade = printed(page("docs/own-exercises.md"), "jobkit new-exercise").splitlines()
     shell.run(f"{new}\n{verify}")
-    answer = "class RateLimit:\n    def __init__(self, limit): pass\n    def allow(self, now): return True\n"
-    (shell.folder / "submissions.zip").write_bytes(packed({"Ada Quill/ex51.py": answer}))
-    assert "ex51" in shell.run(grade)
+    (shell.folder / "submissions.zip").write_bytes(packed({"Ada Quill/ex51.py": RATE_LIMIT}))
+    assert "ex51 4/4" in shell.run(grade)
 
 
 def test_an_exercise_of_ones_own_is_handed_out_without_its_solution(shell):

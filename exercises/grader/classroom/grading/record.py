@@ -375,7 +375,7 @@ class Course:
             exercises |= dict.fromkeys([*(grade.exercise for grade in record.grades), *record.missing])
         return cls(
             records,
-            seed=saved["seed"],
+            seed=saved.get("seed", 0),
             exercises=tuple(exercises),
             assignment=translate_leading_exercise(saved.get("assignment", "")),
             layout=saved.get("layout", ""),
