@@ -225,6 +225,7 @@ def test_an_old_results_folder_takes_only_the_same_tasks_again(tmp_path):
     Path("out").mkdir()
     Path("out/grades.json").write_text('{"version": 1, "learners": [], "assignment": "ex18 task 1"}')
     assert "the grades for your_own_queue task 1" in jobkit(*command, "--tasks", "2", "--out", "out").output
+    assert "moved aside" in jobkit(*command, "--tasks", "1", "--out", "out").output
     assert jobkit(*command, "--tasks", "1", "--out", "out").exit_code == 0
 
 
