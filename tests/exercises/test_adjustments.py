@@ -221,15 +221,19 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     ],
     ids=["points", "a comment"],
 )
-def test_a_row_about_earlier_work_needs_a_review_until_it_is_edited(row, new_work, meanwhile):
+@pytest.mark.parametrize("has_run_between", [True, False])
+def test_a_row_about_earlier_work_needs_a_review_until_it_is_edited(row, new_work, meanwhile, has_run_between):
     set_up_week()
     grade()
     adjust(row)
-    assert grade().exit_code == 0
+    if has_run_between:
+        assert grade().exit_code == 0
 
     regrade(row[0], new_work)
     assert (grade().exit_code, read_gradebook()) == (1, meanwhile)
     assert f"{row[0]} has new work since you wrote row 6" in (RESULTS / "class.html").read_text("utf-8")
+    edit(RESULTS / "adjustments.csv", row[0], row[0].upper())
+    assert grade().exit_code == 1
     edit(RESULTS / "adjustments.csv", "Missing.", "Seen.")
     assert (grade().exit_code, "0" in read_gradebook()) == (0, True)
 

@@ -26,7 +26,7 @@ from exercises.grader.classroom.formats.junit import format_junit_xml
 from exercises.grader.classroom.formats.page import page, render_class_page
 from exercises.grader.classroom.formats.table import table
 from exercises.grader.classroom.grading.from_result import build_grade
-from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Record
+from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Mark, Record
 from exercises.grader.classroom.grading.similarity import SimilarityGroup
 from exercises.grader.classroom.notebook import build_notebook, points
 from exercises.grader.judging.answer_session import Answer
@@ -161,6 +161,11 @@ def test_a_page_shows_everything_and_runs_nothing() -> None:
     assert not [name for _, attrs in seen.tags for name in attrs if name.startswith("on") or name == "style"]
     assert "prefers-color-scheme: dark" in style
     assert "@media print" in style
+
+
+def test_a_columns_title_stays_text_in_a_report():
+    mark = Mark("<i>Ada's week", possible=3, maximum=3, computed=3, final=3)
+    assert "&lt;i&gt;Ada&#39;s week: 3 of 3" in page(replace(OTHER, marks=(mark, mark)))
 
 
 def test_the_class_page_says_what_is_common_and_who_needs_help() -> None:

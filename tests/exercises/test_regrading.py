@@ -177,6 +177,31 @@ def test_a_new_export_takes_the_same_column_and_ends_the_old_ones_flags():
     assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (0, ["24", "24", "24", ""])
 
 
+@pytest.mark.usefixtures("graded")
+def test_a_grade_that_was_changed_in_the_course_system_is_not_replaced():
+    shutil.copy(RESULTS / "gradebook.csv", "export.csv")
+    edit("export.csv", "u101,Queues,24", "u101,Queues,20")
+    for _ in range(2):  # Piet's 22 in the export is jobkit's own
+        assert (regrade("Piet Malk", RIGHT).exit_code, read_gradebook()) == (1, ["20", "24", "24", ""])
+    assert "vennorla" not in " ".join(read_feedback())
+    adjust(["Orla Venn", "20", "", ""])
+    assert (grade().exit_code, read_gradebook()) == (0, ["20", "24", "24", ""])
+
+
+def test_a_resubmission_that_the_download_lacks_is_flagged_until_it_comes():
+    set_up_week("Moodle")
+    edit("export.csv", "Feedback comments", "Last modified (submission)")
+    for _ in ANSWERS:
+        edit("export.csv", "Yes,\n", "Yes,1 March 2026\n")
+    assert [grade().exit_code, grade().exit_code] == [0, 0]
+
+    row = "u102@example.edu,Submitted for grading,,24.00,Yes,"
+    edit("export.csv", f"{row}1 March", f"{row}3 March")
+    for _ in range(2):
+        assert (grade().exit_code, read_gradebook()) == (1, ["24", "", "24", ""])
+    assert grade_piets("week1.zip", RIGHT) == (0, "24")
+
+
 def test_correcting_an_unknown_name_leaves_no_extra_student():
     set_up_week()
     assert grade_piets("week1.zip", WRONG, "pm2004/ex60_tokens.py") == (1, "")

@@ -37,6 +37,7 @@ from exercises.grader.classroom.api import (
     build_enrollment_check,
     copy_lateness,
     flag_missing_submissions,
+    flag_newer_submissions,
     flag_unmatched_learners,
     format_assignment_name,
     format_tasks_label,
@@ -151,7 +152,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
     )
     for exercise in download.assigned:
         find(exercise)  # it raises if the earlier results are for an exercise that isn't available now
-    class_list, gradebook = _apply_rosters(download, rosters, options, exercises, earlier)
+    class_list, gradebook, submitted_at = _apply_rosters(download, rosters, options, exercises, earlier)
 
     show(class_report.describe_assigned_exercises(download, exercises, is_given=bool(options.only)))
     show(class_report.describe_deadline(download, options.due))
@@ -178,6 +179,7 @@ def plan_grading(options: GradeOptions, exercises: Mapping[str, Exercise]) -> Gr
             tasks=options.tasks,
             assignment=assignment,
             ownerless=ownerless,
+            submitted_at=submitted_at,
             has_only=bool(options.only),
             due=options.due.isoformat() if options.due else "",
         ),
@@ -190,8 +192,11 @@ def _apply_rosters(
     options: GradeOptions,
     exercises: Mapping[str, Exercise],
     earlier: Course,
-) -> tuple[RosterMatches | None, PlannedGradebook | None]:
-    """Flag what the teacher's lists leave in doubt, and return the plan's `class_list` and `gradebook`."""
+) -> tuple[RosterMatches | None, PlannedGradebook | None, Mapping[str, str]]:
+    """Flag what the teacher's lists leave in doubt.
+
+    Return the plan's `class_list` and `gradebook`, and the submissions' dates for the next run.
+    """
     own_flags = {label: set(learner.flags) for label, learner in download.learners.items()}
     matched = _match_learners_to_rosters(download, rosters, export_path=options.gradebook)
 
@@ -203,7 +208,9 @@ def _apply_rosters(
         entries = export.matches.entries | match_missing_learners(download, *export)
         gradebook = PlannedGradebook(book, entries) if book.columns else None
 
+    submitted_at = earlier.submitted_at
     for roster, matches in matched:
+        submitted_at = flag_newer_submissions(download, matches, submitted_at)
         if gradebook and gradebook.book.roster is roster:
             flag_missing_submissions(
                 download, roster, matches, awaits_grading=gradebook.book.is_awaiting_grading
@@ -212,7 +219,7 @@ def _apply_rosters(
             flag_missing_submissions(download, roster, matches, awaits_grading=lambda _entry: False)
     for label, learner in download.learners.items():
         learner.roster_flags = tuple(flag for flag in learner.flags if flag not in own_flags.get(label, ()))
-    return matched[-1].matches if matched else None, gradebook
+    return matched[-1].matches if matched else None, gradebook, submitted_at
 
 
 def _require_same_scale(download: SortedDownload, earlier: Course, scales: Sequence[Scale]) -> None:

@@ -76,7 +76,7 @@ def _reject_nan(_context: click.Context, _option: click.Parameter, number: float
         "jobkit grade submissions.zip --dry-run     list the students and their files",
         "jobkit grade submissions.zip --only your_own_queue --tasks 2-3 --gradebook export.csv",
         'jobkit grade handed_in --roster class.xlsx --due "2026-03-02 18:00"',
-        'jobkit grade appeal --learner "Ada Quill" --out week1    regrade one student',
+        'jobkit grade appeal --learner "Ada Quill" --out handed_in-grades    regrade one student',
         note="Students' code runs in a sandbox, which needs Linux with bubblewrap. Without a sandbox, the "
         "command stops unless you add --no-isolation.",
     )
@@ -246,14 +246,19 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
 
     Return whether the results are ready to upload without a review.
     """
-    course = mark_class(run.build_course(plan.settings), plan.scales, plan.adjustments, plan.earlier)
+    course = mark_class(
+        run.build_course(plan.settings), plan.scales, plan.adjustments, plan.earlier, plan.earlier_records
+    )
     records = list(course.records)
     files = {ADJUSTMENTS: build_blank_adjustments(plan.download.learners, plan.scales)}
     uploads = []
+    has_conflict = False
     if plan.gradebook:
         book, entries = plan.gradebook
-        filled = book.fill_in_points(records, entries)
+        filled = book.fill_in_points(records, entries, plan.earlier)
         records = [replace(record, not_uploaded=filled.left.get(record.label, "")) for record in records]
+        course = replace(course, known_points=filled.known_points)
+        has_conflict = filled.has_conflict
         files[GRADEBOOK] = filled.content
         uploads = [
             *class_summary.describe_gradebook(
@@ -279,6 +284,7 @@ def _write_results(run: ClassRun, plan: GradingPlan, options: GradeOptions) -> b
         warnings.append(class_summary.describe_edited_files(edited))
     for warning in warnings:
         warn(warning)
-    is_ready = not (warnings or course.doubts or any(record.needs_review for record in records))
+    is_flagged = any(record.needs_review for record in records)
+    is_ready = not (is_flagged or has_conflict or warnings or course.doubts)
     show([class_summary.build_closing_line(course, plan.folder, is_stopped=run.stopped, is_ready=is_ready)])
     return is_ready

@@ -37,6 +37,7 @@ from exercises.grader.classroom.rosters.enrolment import (
     apply_roster_matches,
     copy_lateness,
     flag_missing_submissions,
+    flag_newer_submissions,
     flag_unmatched_learners,
 )
 from exercises.grader.classroom.rosters.matching import (
@@ -83,6 +84,7 @@ __all__ = [
     "build_result_files",
     "copy_lateness",
     "flag_missing_submissions",
+    "flag_newer_submissions",
     "flag_unmatched_learners",
     "format_assignment_name",
     "format_points",

@@ -294,7 +294,7 @@ def _build_final_points_row(course: Course, record: Record) -> Row:
     if record.is_settled:
         remarks += [f"Settled: {doubt}" for doubt in record.doubts]
     if record.needs_review or record.not_uploaded:
-        remarks.append(f"Not in the gradebook: {record.not_uploaded or 'flagged for review'}.")
+        remarks.append(f"Not in the gradebook: {record.not_uploaded or 'flagged for review'}")
     links = _build_learner_links(course, [record])
     return links, format_points(record.computed), format_points(record.final), " ".join(remarks)
 

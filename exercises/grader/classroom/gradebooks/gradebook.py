@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from exercises.grader import shorten_exercise_id
 from exercises.grader.classroom.downloads.spelling import fold_to_alnum
 from exercises.grader.classroom.gradebooks.columns import ColumnRequest, choose_columns
-from exercises.grader.classroom.grading.record import Record, Scale, format_points
+from exercises.grader.classroom.grading.record import Course, Record, Scale, format_points
 from exercises.grader.classroom.owners.learners import SortedDownload
 from exercises.grader.classroom.rosters import exports
 from exercises.grader.classroom.rosters.exports import (
@@ -43,12 +43,16 @@ class FilledGradebook:
         rows: How many learners got points.
         replaced: A description of each earlier grade that changed, with the learner and both values.
         left: Why a learner's final points aren't in it, by the learner's label.
+        known_points: For each cell, the points that it had at first and that jobkit has written since.
+        has_conflict: Whether a cell has other points, which somebody must have entered in the course system.
     """
 
     content: bytes = b""
     rows: int = 0
     replaced: list[str] = field(default_factory=list)
     left: dict[str, str] = field(default_factory=dict)
+    known_points: dict[str, Sequence[float | None]] = field(default_factory=dict)
+    has_conflict: bool = False
 
 
 class Gradebook:
@@ -160,7 +164,9 @@ class Gradebook:
                     flag = f'The student\'s cell in "{column.title}" says "{text}", which points would replace.'
                     download.learners[label].flags.append(flag)
 
-    def fill_in_points(self, records: Sequence[Record], entries: Mapping[str, RosterEntry]) -> FilledGradebook:
+    def fill_in_points(
+        self, records: Sequence[Record], entries: Mapping[str, RosterEntry], earlier: Course
+    ) -> FilledGradebook:
         """Return the gradebook with the learners' final points filled in.
 
         `entries` maps each learner's label to their roster entry.
@@ -168,7 +174,12 @@ class Gradebook:
         width = len(self._rows[0])
         rows = [row + [""] * (width - len(row)) for row in self._rows]
 
-        filled = FilledGradebook()
+        filled = FilledGradebook(known_points=dict(earlier.known_points))
+        for student in entries.values():
+            for column in self.columns:
+                first = parse_points(read_cell(rows[student.row], column.index))
+                filled.known_points.setdefault(_name_cell(student, column), [first])
+
         for record in records:
             if record.needs_review or (record.final is None and not record.comment):
                 continue
@@ -178,12 +189,12 @@ class Gradebook:
             elif entry.is_locked:
                 filled.left[record.label] = "the row is locked: its grade can't be changed in Moodle"
             else:
-                self._fill_row(rows[entry.row], record, filled)
+                self._fill_row(rows[entry.row], entry, record, filled)
 
         filled.content = self._encode_for_upload(rows)
         return filled
 
-    def _fill_row(self, row: list[str], record: Record, filled: FilledGradebook) -> None:
+    def _fill_row(self, row: list[str], entry: RosterEntry, record: Record, filled: FilledGradebook) -> None:
         """Write a learner's points into their row, and record the changes in `filled`."""
         has_points = False
         for column, mark in zip(self.columns, record.marks, strict=True):
@@ -193,6 +204,16 @@ class Gradebook:
             if EXCUSED.match(old):
                 filled.left[record.label] = "excused"
                 continue
+
+            known = {*filled.known_points[_name_cell(entry, column)], mark.final}
+            if parse_points(old) not in {*known, None}:
+                filled.left[record.label] = (
+                    f"their grade was changed to {old} in the course system. To keep it, put it into "
+                    "adjustments.csv. To replace it, clear that cell in the export."
+                )
+                filled.has_conflict = True
+                return
+            filled.known_points[_name_cell(entry, column)] = sorted(known, key=str)
 
             new = format_points(mark.final)
             if "," in column.maximum_text:
@@ -233,6 +254,10 @@ class Gradebook:
             assignments = [column.index for column in self.roster.export.assignments]
             included.update(index for index in indexes if index < min(assignments) or index > max(assignments))
         return [index for index in indexes if index in included]
+
+
+def _name_cell(entry: RosterEntry, column: Column) -> str:
+    return f"{column.title}: {entry.id or entry.name}"
 
 
 def _add_comment(cell: str, record: Record) -> str:

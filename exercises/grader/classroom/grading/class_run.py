@@ -3,7 +3,6 @@
 It also has comparison.py compare a learner's other answers, and similarity.py look for similar answers.
 """
 
-import hashlib
 from collections.abc import Callable, Mapping
 from contextlib import closing
 from dataclasses import replace
@@ -11,7 +10,14 @@ from importlib.metadata import version
 
 from exercises.grader.classroom.downloads.exercise_names import build_exercise_sort_key
 from exercises.grader.classroom.grading.comparison import describe_competing_answers, list_alternatives_to_grade
-from exercises.grader.classroom.grading.record import Course, Grade, Origin, Record, build_error_grade
+from exercises.grader.classroom.grading.record import (
+    Course,
+    Grade,
+    Origin,
+    Record,
+    build_error_grade,
+    hash_values,
+)
 from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.classroom.grading.worker_pool import Outcome, WorkerPool
 from exercises.grader.classroom.owners.learners import SortedDownload, Submission, build_name_sort_key
@@ -106,8 +112,7 @@ class ClassRun:
                     on_graded(Outcome(submission, self.grades[submission]))
 
     def _hash_submission(self, submission: Submission) -> str:
-        files = (str(submission.path), submission.content, submission.helpers)
-        return hashlib.sha256(repr((files, self._pool.seed)).encode()).hexdigest()[:16]
+        return hash_values(str(submission.path), submission.content, submission.helpers, self._pool.seed)
 
     def build_course(self, settings: Course | None = None) -> Course:
         """Return `settings` with the learners' records, sorted by name, and the groups of similar answers."""
@@ -193,7 +198,7 @@ def _hash_exercise(exercise: Exercise) -> str:
     """Return a hash that changes when jobkit is upgraded, and when a teacher edits their exercise."""
     paths = [path for path in exercise.folder.rglob("*") if path.is_file() and path.suffix != ".pyc"]
     contents = [path.read_bytes() for path in sorted(paths)]
-    return hashlib.sha256(repr((version("jobkit"), contents)).encode()).hexdigest()[:16]
+    return hash_values(version("jobkit"), contents)
 
 
 def _list_answers(exercise: Exercise, records: list[Record]) -> list[SubmittedAnswer]:

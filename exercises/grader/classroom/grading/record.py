@@ -6,6 +6,7 @@ A `Record` is saved as JSON, and `Record.read` has to open what any release save
 `CheckMark` keep their names, and a new one needs a default.
 """
 
+import hashlib
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
@@ -344,6 +345,8 @@ class Course:
     has_only: bool = False  # whether --only has named the exercises
     due: str = ""  # the deadline from --due, in ISO format
     adjusted_work: Mapping[str, str] = field(default_factory=dict)  # the work that each adjustment was made for
+    known_points: Mapping[str, Sequence[float | None]] = field(default_factory=dict)  # see `FilledGradebook`
+    submitted_at: Mapping[str, str] = field(default_factory=dict)  # see `flag_newer_submissions`
 
     def as_json(self) -> dict[str, Any]:
         """Return what grades.json holds."""
@@ -361,6 +364,8 @@ class Course:
             "has_only": self.has_only,
             "due": self.due,
             "adjusted_work": self.adjusted_work,
+            "known_points": self.known_points,
+            "submitted_at": self.submitted_at,
         }
 
     @classmethod
@@ -384,6 +389,8 @@ class Course:
             has_only=saved.get("has_only", False),
             due=saved.get("due", ""),
             adjusted_work=saved.get("adjusted_work", {}),
+            known_points=saved.get("known_points", {}),
+            submitted_at=saved.get("submitted_at", {}),
         )
 
 
@@ -391,6 +398,11 @@ def translate_leading_exercise(stored: str) -> str:
     """Return a stored text like "ex18 tasks 1-3" or "ex18 by 2 days" with the exercise's name."""
     exercise, space, rest = stored.partition(" ")
     return translate_exercise(exercise) + space + rest
+
+
+def hash_values(*values: object) -> str:
+    """Return a short hash of bytes, strings and numbers, which is the same in every run."""
+    return hashlib.sha256(repr(values).encode()).hexdigest()[:16]
 
 
 def format_points(points: float | None) -> str:

@@ -40,11 +40,6 @@ class Adjustment:
     comment: str
     student: str = ""  # as typed
 
-    @property
-    def key(self) -> str:
-        """A text that changes when the teacher edits the row, but not when a spreadsheet saves or sorts it."""
-        return repr((self.student, self.points, self.change, self.comment))
-
 
 Adjustments = dict[tuple[str, Scale], Adjustment]
 """The adjustments, by the learner's label and the gradebook's column."""

@@ -32,7 +32,7 @@ def join_earlier_results(
     for submission in download.submissions:
         work[submission.learner].append(submission)
 
-    # The roster says anew who handed in nothing.
+    # Students who handed in nothing are added later, from the roster.
     by_label = {record.label: record for record in earlier.records if record.has_work}
     download.learners = {label: _restore_learner(record) for label, record in by_label.items()}
     download.submissions = []
@@ -125,10 +125,11 @@ def _handle_moved_work(download: SortedDownload, absent: Sequence[Record], sourc
         if stamp is None or (owner := owners.get(stamp.digest)) is None:
             continue
         # The teacher has corrected a name that no roster knew, or has listed a group's members.
-        was_unknown = stamp.source == source != APPEAL and not record.id and record.origin.renewed_flags
-        if was_unknown or owner.team == record.learner:
+        is_same_download = stamp.source == source
+        was_unknown = source != APPEAL and not record.id and record.origin.renewed_flags
+        if (is_same_download and was_unknown) or owner.team == record.learner:
             del download.learners[record.label]
-        elif record.points and stamp.source == source and not owner.team:
+        elif record.points and is_same_download and not owner.team:
             flag = f"The same file was later graded as {owner.name}'s. Whose is it?"
             download.learners[record.label].flags.append(flag)
 

@@ -4,7 +4,6 @@ Nothing is written until every new file is ready, so the files always come from 
 hash of each file that jobkit wrote. A file with another hash is the teacher's, and is moved aside.
 """
 
-import hashlib
 import itertools
 import json
 import shutil
@@ -13,7 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.grading.record import Course
+from exercises.grader.classroom.grading.record import Course, hash_values
 from exercises.grader.classroom.results.adjustments import ADJUSTMENTS
 from exercises.grader.classroom.results.files import GRADEBOOK, GRADES_JSON
 from exercises.system.files import (
@@ -70,7 +69,7 @@ def write_results(folder: Path, files: Mapping[str, bytes]) -> list[Path]:
     """
     written = _read_hashes(folder)
     present = {
-        name: _hash(read_bytes_with_retry(folder / name))
+        name: hash_values(read_bytes_with_retry(folder / name))
         for name in sorted({*files, *written, GRADEBOOK})
         if (folder / name).is_file()
     }
@@ -79,7 +78,7 @@ def write_results(folder: Path, files: Mapping[str, bytes]) -> list[Path]:
         edited.remove(ADJUSTMENTS)
         del present[ADJUSTMENTS]
         files = {name: content for name, content in files.items() if name != ADJUSTMENTS}
-    hashes = {name: [_hash(content)] for name, content in files.items()}
+    hashes = {name: [hash_values(content)] for name, content in files.items()}
     changed = [name for name in files if name in edited or present.get(name) not in hashes[name]]
     outdated = [name for name in present if name in changed or name not in files]
 
@@ -113,7 +112,3 @@ def _read_hashes(folder: Path) -> dict[str, list[str]]:
     with suppress(FileNotFoundError, ValueError):
         return dict(json.loads(read_bytes_with_retry(folder / HASHES)))
     return {}
-
-
-def _hash(content: bytes) -> str:
-    return hashlib.sha256(content).hexdigest()[:16]

@@ -4,24 +4,22 @@ A record has a `HandInStamp` for each file that was graded, oldest first. So run
 doesn't undo an appeal. Where neither the course system nor the teacher has settled the order, there is a flag.
 """
 
-import hashlib
 from collections.abc import Sequence
 
+from exercises.grader.classroom.grading.record import hash_values
 from exercises.grader.classroom.owners.learners import APPEAL, HandInStamp, Learner, Submission
 
 
 def stamp_hand_in(source: str, learner: Learner, work: Sequence[Submission]) -> list[HandInStamp]:
     """Return a stamp for each of a learner's answers, or one for their other files if they have no answer."""
     if not work:
-        return [HandInStamp("", source, _hash(sorted(path.name for path in learner.not_graded)), order=0)]
+        return [HandInStamp("", source, hash_values(sorted(path.name for path in learner.not_graded)), order=0)]
     return [
-        HandInStamp(answer.exercise, source, _hash([answer.content, *answer.helpers.values()]), answer.order)
+        HandInStamp(
+            answer.exercise, source, hash_values([answer.content, *answer.helpers.values()]), answer.order
+        )
         for answer in work
     ]
-
-
-def _hash(contents: Sequence[object]) -> str:
-    return hashlib.sha256(repr(contents).encode()).hexdigest()[:16]
 
 
 def list_counting_stamps(stamps: Sequence[HandInStamp], kept: Learner) -> list[HandInStamp]:
@@ -59,8 +57,8 @@ def describe_worse_work(history: Sequence[HandInStamp]) -> list[str]:
     flags = []
     for last in {stamp.exercise: stamp for stamp in history}.values():
         for other in history:
-            is_rival = other.exercise == last.exercise and other.source != last.source != APPEAL
-            if is_rival and other.points > last.points and not 0 < other.order < last.order:
+            is_order_known = last.source in {APPEAL, other.source} or 0 < other.order < last.order
+            if other.exercise == last.exercise and other.points > last.points and not is_order_known:
                 flags.append(
                     f"The student's work in an earlier run had {other.points} of the checks' points, and "
                     f"this has {last.points}. To grade the other file, use --learner."

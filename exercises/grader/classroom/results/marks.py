@@ -1,15 +1,21 @@
 """Turns each learner's grades and the teacher's adjustments into the points that every file shows."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from exercises.grader.classroom.grading.record import Course, Mark, Record, Scale
+from exercises.grader.classroom.grading.record import Course, Mark, Record, Scale, hash_values
 from exercises.grader.classroom.results.adjustments import ADJUSTMENTS, Adjustment, Adjustments
 
 NEEDS_POINTS = f"{ADJUSTMENTS} has a row for this student, but they have no computed points. Give points."
 
 
-def mark_class(course: Course, scales: Sequence[Scale], adjustments: Adjustments, earlier: Course) -> Course:
+def mark_class(
+    course: Course,
+    scales: Sequence[Scale],
+    adjustments: Adjustments,
+    earlier: Course,
+    earlier_records: Mapping[str, Record],
+) -> Course:
     """Return the class with everybody's marks, and with a doubt for each adjustment that may be out of date."""
     records = {record.label: record for record in course.records}
     adjusted_work = {}
@@ -17,10 +23,13 @@ def mark_class(course: Course, scales: Sequence[Scale], adjustments: Adjustments
     doubts = list(course.doubts)
     for (label, scale), adjustment in adjustments.items():
         record = records[label]
-        digests = {stamp.exercise: stamp.digest for stamp in record.origin.hand_ins}
-        work = " ".join(digests.get(exercise, "") for exercise in scale.exercises)
-        key = f"{scale.exercises} {adjustment.key}"
-        adjusted_work[key] = earlier.adjusted_work.get(key, work)
+        work = _identify_work(record, scale)
+        # The teacher wrote a new row while looking at the last run's results, if there are any.
+        before = earlier_records.get(label, Record(label, ()))
+        is_comparable = earlier.records and (before.origin.hand_ins or not before.has_work)
+        seen_work = _identify_work(before, scale) if is_comparable else work
+        key = hash_values(label, scale.exercises, adjustment.points, adjustment.change, adjustment.comment)
+        adjusted_work[key] = earlier.adjusted_work.get(key, seen_work)
         if adjusted_work[key] == work:
             continue
         if adjustment.points is None:
@@ -36,6 +45,11 @@ def mark_class(course: Course, scales: Sequence[Scale], adjustments: Adjustments
         for record in course.records
     ]
     return replace(course, records=tuple(marked), doubts=tuple(doubts), adjusted_work=adjusted_work)
+
+
+def _identify_work(record: Record, scale: Scale) -> str:
+    digests = {stamp.exercise: stamp.digest for stamp in record.origin.hand_ins}
+    return " ".join(digests.get(exercise, "") for exercise in scale.exercises)
 
 
 def add_marks(

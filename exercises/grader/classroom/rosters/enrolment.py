@@ -17,10 +17,10 @@ and then `flag_missing_submissions` for each roster. That order matters, because
 learners that the second has added.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from exercises.grader import shorten_exercise_id
-from exercises.grader.classroom.owners.learners import Learner, SortedDownload
+from exercises.grader.classroom.owners.learners import APPEAL, Learner, SortedDownload
 from exercises.grader.classroom.rosters import name_keys as keys
 from exercises.grader.classroom.rosters.matching import RosterMatches
 from exercises.grader.classroom.rosters.roster import Roster
@@ -79,6 +79,26 @@ def copy_lateness(download: SortedDownload, matches: RosterMatches) -> None:
         if entry and entry.late_by and submission.learner in on_time:
             exercise = shorten_exercise_id(submission.exercise)
             download.learners[submission.learner].late.append(f"{exercise} by {entry.late_by}")
+
+
+def flag_newer_submissions(
+    download: SortedDownload, matches: RosterMatches, earlier_dates: Mapping[str, str]
+) -> dict[str, str]:
+    """Flag each learner whose submission has a new date in Moodle's worksheet, but the same files.
+
+    Return `earlier_dates` with the date that the worksheet first showed for each learner's files.
+    """
+    dates = dict(earlier_dates)
+    for label, entry in matches.entries.items():
+        learner = download.learners[label]
+        digests = {stamp.exercise: stamp.digest for stamp in learner.hand_ins if stamp.source != APPEAL}
+        work = " ".join([entry.id, *sorted(digests.values())])
+        if digests and entry.submitted_at and dates.setdefault(work, entry.submitted_at) != entry.submitted_at:
+            learner.flags.append(
+                f"The worksheet has a new submission from {entry.submitted_at}, but the files are unchanged. "
+                "Is the download out of date?"
+            )
+    return dates
 
 
 def flag_missing_submissions(

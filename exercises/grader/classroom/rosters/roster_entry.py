@@ -34,6 +34,7 @@ class RosterEntry:
         groups: The teams that they may be in.
         status: What Moodle's worksheet says of their submission, in any language.
         has_submitted: Whether that worksheet shows a submission.
+        submitted_at: The submission's date in that worksheet, as written.
         is_locked: Whether that worksheet says that their grade can't be changed.
         has_name: False if `name` is only their login or number.
     """
@@ -46,6 +47,7 @@ class RosterEntry:
     groups: tuple[str, ...] = ()
     status: str = ""
     has_submitted: bool = False
+    submitted_at: str = ""
     is_locked: bool = False
     has_name: bool = True
 

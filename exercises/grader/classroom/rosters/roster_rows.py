@@ -125,5 +125,6 @@ def _add_submission_status(entry: RosterEntry, table: Table, fields: Fields, gra
         late_by=late[1] if late else "",
         groups=entry.groups or groups,
         status=re.sub(" - .*", "", status),  # "Submitted for grading"
+        submitted_at=dates[0] if has_submission_date else "",
         has_submitted=status.startswith("Submitted") or has_submission_date,
     )
