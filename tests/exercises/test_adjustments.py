@@ -231,7 +231,9 @@ def test_a_row_about_earlier_work_needs_a_review_until_it_is_edited(row, new_wor
 
     regrade(row[0], new_work)
     assert (grade().exit_code, read_gradebook()) == (1, meanwhile)
-    assert f"{row[0]} has new work since you wrote row 6" in (RESULTS / "class.html").read_text("utf-8")
+    assert f"{row[0]} has new work or a new flag since you wrote row 6" in (RESULTS / "class.html").read_text(
+        "utf-8"
+    )
     edit(RESULTS / "adjustments.csv", row[0], row[0].upper())
     assert grade().exit_code == 1
     edit(RESULTS / "adjustments.csv", "Missing.", "Seen.")

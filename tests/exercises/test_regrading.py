@@ -187,13 +187,20 @@ def test_a_grade_that_was_changed_in_the_course_system_is_not_replaced():
     adjust(["Orla Venn", "20", "", ""])
     assert (grade().exit_code, read_gradebook()) == (0, ["20", "24", "24", ""])
 
+    edit("export.csv", "u102,Queues,22", "u102,Queues,24")
+    assert grade().exit_code == 0
+    edit("export.csv", "u102,Queues,24", "u102,Queues,22")  # the teacher has taken the appeal back
+    assert (grade().exit_code, read_gradebook()[1]) == (1, "22")
+
 
 def test_a_resubmission_that_the_download_lacks_is_flagged_until_it_comes():
     set_up_week("Moodle")
     edit("export.csv", "Feedback comments", "Last modified (submission)")
     for _ in ANSWERS:
         edit("export.csv", "Yes,\n", "Yes,1 March 2026\n")
-    assert [grade().exit_code, grade().exit_code] == [0, 0]
+    assert grade().exit_code == 0
+    adjust(["Piet Malk", "", "", "Nice."])  # it's older than the flag, so it can't settle it
+    assert grade().exit_code == 0
 
     row = "u102@example.edu,Submitted for grading,,24.00,Yes,"
     edit("export.csv", f"{row}1 March", f"{row}3 March")

@@ -43,7 +43,7 @@ class FilledGradebook:
         rows: How many learners got points.
         replaced: A description of each earlier grade that changed, with the learner and both values.
         left: Why a learner's final points aren't in it, by the learner's label.
-        known_points: For each cell, the points that it had at first and that jobkit has written since.
+        known_points: For each cell, the points that it had in an export, and those that jobkit has written since.
         has_conflict: Whether a cell has other points, which somebody must have entered in the course system.
     """
 
@@ -205,7 +205,7 @@ class Gradebook:
                 filled.left[record.label] = "excused"
                 continue
 
-            known = {*filled.known_points[_name_cell(entry, column)], mark.final}
+            known = [*filled.known_points[_name_cell(entry, column)], mark.final]
             if parse_points(old) not in {*known, None}:
                 filled.left[record.label] = (
                     f"their grade was changed to {old} in the course system. To keep it, put it into "
@@ -213,7 +213,9 @@ class Gradebook:
                 )
                 filled.has_conflict = True
                 return
-            filled.known_points[_name_cell(entry, column)] = sorted(known, key=str)
+            if parse_points(old) is not None:  # the export shows that the values before this one are gone
+                known = known[known.index(parse_points(old)) :]
+            filled.known_points[_name_cell(entry, column)] = list(dict.fromkeys(known))
 
             new = format_points(mark.final)
             if "," in column.maximum_text:

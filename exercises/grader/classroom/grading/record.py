@@ -344,7 +344,7 @@ class Course:
     ownerless: Mapping[str, Sequence[str]] = field(default_factory=dict)  # doubts about files, by download
     has_only: bool = False  # whether --only has named the exercises
     due: str = ""  # the deadline from --due, in ISO format
-    adjusted_work: Mapping[str, str] = field(default_factory=dict)  # the work that each adjustment was made for
+    adjusted_work: Mapping[str, Sequence[str]] = field(default_factory=dict)  # see `mark_class`
     known_points: Mapping[str, Sequence[float | None]] = field(default_factory=dict)  # see `FilledGradebook`
     submitted_at: Mapping[str, str] = field(default_factory=dict)  # see `flag_newer_submissions`
 

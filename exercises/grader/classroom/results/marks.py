@@ -18,26 +18,27 @@ def mark_class(
 ) -> Course:
     """Return the class with everybody's marks, and with a doubt for each adjustment that may be out of date."""
     records = {record.label: record for record in course.records}
+    without_work = {record.label: record for record in earlier.records if not record.has_work}
     adjusted_work = {}
     outdated = set()
     doubts = list(course.doubts)
     for (label, scale), adjustment in adjustments.items():
         record = records[label]
-        work = _identify_work(record, scale)
+        work = _describe_work(record, scale)
         # The teacher wrote a new row while looking at the last run's results, if there are any.
-        before = earlier_records.get(label, Record(label, ()))
+        before = earlier_records.get(label) or without_work.get(label, Record(label, ()))
         is_comparable = earlier.records and (before.origin.hand_ins or not before.has_work)
-        seen_work = _identify_work(before, scale) if is_comparable else work
+        seen_work = _describe_work(before, scale) if is_comparable else work
         key = hash_values(label, scale.exercises, adjustment.points, adjustment.change, adjustment.comment)
         adjusted_work[key] = earlier.adjusted_work.get(key, seen_work)
-        if adjusted_work[key] == work:
+        if set(work) <= set(adjusted_work[key]):
             continue
         if adjustment.points is None:
             outdated.add(label)
         if adjustment.points is not None or record.doubts:
             doubts.append(
-                f"{adjustment.student} has new work since you wrote row {adjustment.row} of {ADJUSTMENTS}. "
-                "Clear that row, or edit its comment to confirm it."
+                f"{adjustment.student} has new work or a new flag since you wrote row {adjustment.row} of "
+                f"{ADJUSTMENTS}. Clear that row, or edit its comment to confirm it."
             )
 
     marked = [
@@ -47,9 +48,11 @@ def mark_class(
     return replace(course, records=tuple(marked), doubts=tuple(doubts), adjusted_work=adjusted_work)
 
 
-def _identify_work(record: Record, scale: Scale) -> str:
+def _describe_work(record: Record, scale: Scale) -> Sequence[str]:
+    """Return what an adjustment decides about: the hashes of the learner's files, and each of their flags."""
     digests = {stamp.exercise: stamp.digest for stamp in record.origin.hand_ins}
-    return " ".join(digests.get(exercise, "") for exercise in scale.exercises)
+    files = " ".join(digests.get(exercise, "") for exercise in scale.exercises)
+    return [files, *(doubt for doubt in record.doubts if doubt != NEEDS_POINTS)]
 
 
 def add_marks(
