@@ -43,7 +43,7 @@ class FilledGradebook:
         rows: How many learners got points.
         replaced: A description of each earlier grade that changed, with the learner and both values.
         left: Why a learner's final points aren't in it, by the learner's label.
-        known_points: For each cell, the points that it had in an export, and those that jobkit has written since.
+        known_points: For each cell, the points that an export showed, and those that jobkit has written since.
         has_conflict: Whether a cell has other points, which somebody must have entered in the course system.
     """
 
