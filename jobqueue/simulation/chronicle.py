@@ -10,30 +10,12 @@ animation are all made from it. Instants are in milliseconds.
 from bisect import insort_right
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Literal
 
+from jobqueue.display.notes import Entry
+from jobqueue.display.units import seconds
 from jobqueue.events import Event
 from jobqueue.model import JobStatus, JobView
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.units import seconds
-
-NoteKind = Literal["crashed", "restarted", "froze", "thawed", "effect", "report_lost", "went_down", "came_up"]
-
-
-@dataclass(frozen=True, slots=True)
-class Note:
-    """An event that the queue can't see, such as a worker's crash or a job's side effect.
-
-    `kind` is crashed, restarted, froze, thawed, effect (the work was done), report_lost, went_down or came_up.
-    For the last two, `worker` holds the job type whose downstream service it is. `times` counts how often this
-    job's effect has happened.
-    """
-
-    at: int
-    kind: NoteKind
-    worker: str
-    job_id: str | None = None
-    times: int = 1
 
 
 @dataclass(slots=True)
@@ -50,9 +32,6 @@ class EmptyPolls:
     entries_before: int  # how many entries the chronicle had at the first poll
     why: str  # the reason that the first poll got nothing
     is_held: bool  # whether a ready job was held back
-
-
-Entry = Event | Note
 
 
 class Chronicle:

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from jobqueue import lifecycle, transitions
+from jobqueue.display.notes import Entry, Note
 from jobqueue.events import EventKind
 from jobqueue.lifecycle import Lifecycle
-from jobqueue.simulation.chronicle import Entry, Note
 from jobqueue.simulation.scenario import Flaw
 
 SUBMIT_OPERATIONS = frozenset({"submit", "submit_once"})

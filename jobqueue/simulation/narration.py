@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from jobqueue import lifecycle
+from jobqueue.display.notes import Entry, Note, NoteKind
+from jobqueue.display.units import in_seconds, seconds
 from jobqueue.events import Event, EventKind
-from jobqueue.simulation.chronicle import Entry, Note, NoteKind
 from jobqueue.simulation.citations import SUBMIT_OPERATIONS, Rule, rule_behind
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.scenario import Flaw
-from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.wording import Message, listed, message
 
 PRODUCER = "producer"

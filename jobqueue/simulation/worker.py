@@ -13,10 +13,10 @@ from collections.abc import Callable
 from enum import StrEnum
 from typing import NamedTuple, Protocol
 
+from jobqueue.display.notes import NoteKind
 from jobqueue.errors import StaleTokenError
 from jobqueue.model import Lease
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.chronicle import NoteKind
 from jobqueue.simulation.engine import Action, Engine, Planned
 from jobqueue.simulation.scenario import Habits, Mishap, MishapKind
 

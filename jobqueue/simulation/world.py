@@ -20,16 +20,17 @@ from typing import Concatenate, Generic, ParamSpec, TypeVar
 
 from jobqueue.arguments import check_name
 from jobqueue.clock import ManualClock
+from jobqueue.display.notes import Note, NoteKind
+from jobqueue.display.timelines.timeline import Timeline, timeline
 from jobqueue.errors import AdmissionError, JobQueueError
 from jobqueue.events import EventLog
 from jobqueue.ids import id_of
 from jobqueue.model import JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue
-from jobqueue.simulation.chronicle import Chronicle, Note, NoteKind, why_nothing
+from jobqueue.simulation.chronicle import Chronicle, why_nothing
 from jobqueue.simulation.engine import Engine
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker
 from jobqueue.simulation.scenario import Poke, Promises, Scenario, Task
-from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.simulation.worker import SimulatedWorker
 
 OUTAGE_ERROR = "what it needs is down"

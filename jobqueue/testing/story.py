@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 from jobqueue import Event, EventLog
 
 if TYPE_CHECKING:
-    from jobqueue.simulation.timeline import Timeline
+    from jobqueue.display.timelines.timeline import Timeline
 
 CRASH, ERROR, LOST_REPLY, ZOMBIE = FAULTS = ("crash", "error", "lost_reply", "zombie")
 OVERLAP = "overlap"
@@ -202,8 +202,8 @@ class Story:
 
     def timeline(self) -> "Timeline":
         """Return the run's `Timeline`, which shows when each worker held each lease."""
+        from jobqueue.display.timelines.timeline import timeline  # noqa: PLC0415
         from jobqueue.simulation import chronicle  # noqa: PLC0415 - a test needs no simulator
-        from jobqueue.simulation.timeline import timeline  # noqa: PLC0415
 
         notes = [chronicle.Note(*astuple(note)) for note in self.notes]
         entries: list[Event | chronicle.Note] = [*self.log, *notes]

@@ -62,8 +62,8 @@ def story_text(story: Story, again: Container[Line] = ()) -> str:
 def story_html(story: Story, repeated: Container[Line]) -> str:
     """Format a run as an HTML table, with a column for each worker."""
     # Imported here, so that a test in a terminal doesn't load the simulator.
-    from jobqueue.simulation.drawing.columns import Step, worker_columns  # noqa: PLC0415
-    from jobqueue.simulation.drawing.svg import tag  # noqa: PLC0415
+    from jobqueue.display.columns import Step, worker_columns  # noqa: PLC0415
+    from jobqueue.display.svg import tag  # noqa: PLC0415
 
     steps = []
     for line, text in _build_table_rows(story, repeated):

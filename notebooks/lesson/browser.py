@@ -21,7 +21,7 @@ from exercises.course import COURSE, OWN_QUEUE, CourseStep
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress import Progress
 from exercises.grader.running import PAGE, TooSlow, watchdog
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown, card
 from lesson.workplace import folder
 

@@ -1,12 +1,12 @@
 """Builds the lessons' bar charts, whose rows share one scale.
 
-`drawing/plot.py` does the drawing.
+`charts/plot.py` does the drawing.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from jobqueue.simulation.drawing import plot, plot_style
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.charts import plot, plot_style
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 
 

@@ -9,7 +9,7 @@ from typing import Literal
 from pygments.lexers import get_lexer_by_name
 from pygments.token import Token
 
-from jobqueue.simulation.drawing.svg import PALETTE, tag
+from jobqueue.display.svg import PALETTE, tag
 
 PRE = "font:13px/1.45 'Mono Kit',ui-monospace,'DejaVu Sans Mono',monospace;white-space:pre-wrap;margin:4px 0"
 """The CSS for a program's printed output."""

@@ -5,7 +5,7 @@ Coordinates are pixels from the top left. `shapes.py` has the shapes and their s
 
 from collections.abc import Mapping, Sequence
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.shapes import build_drawing, draw_box, draw_centered_text, draw_text
 

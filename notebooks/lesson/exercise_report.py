@@ -18,8 +18,8 @@ from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_i
 from exercises.grader.lines import Line
 from exercises.grader.progress import Outlook, Progress, after_pass
 from exercises.grader.reports import Feedback
+from jobqueue.display.svg import tag
 from jobqueue.installation import with_programs
-from jobqueue.simulation.drawing.svg import tag
 from jobqueue.wording import capitalised
 from lesson.display import PRE, Shown, card, coloured, render_scroll_into_view
 from lesson.kernel import widgets_work

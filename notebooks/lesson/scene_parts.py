@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
-from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
-from jobqueue.simulation.drawing.svg import PALETTE, tag
+from jobqueue.display.icons import SYMBOLS, symbol
+from jobqueue.display.svg import PALETTE, tag
 from lesson.display import Shown, rich
 
 _ICON_NAMES = {"code": "source"}

@@ -15,9 +15,9 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from jobqueue import JobQueue
-from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.timeline import Bar as Attempt
-from jobqueue.simulation.timeline import Timeline
+from jobqueue.display.svg import tag
+from jobqueue.display.timelines.timeline import Bar as Attempt
+from jobqueue.display.timelines.timeline import Timeline
 from lesson.display import NO_JOBS, Shown, build_empty_log_card, build_message_card
 from lesson.job_lanes import build_job_timeline_rows
 from lesson.lanes import Lane, draw_timeline_rows

@@ -6,7 +6,7 @@ Where widgets don't work, the pictures of a few values are shown below each othe
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.kernel import widgets_work
 from lesson.widgets import show_widget

@@ -9,10 +9,10 @@ from typing import NamedTuple
 from jobqueue import Event, EventKind, EventLog, JobQueue, ManualClock
 from jobqueue.display.past import stored_events
 from jobqueue.display.snapshot import time_to_show
+from jobqueue.display.timelines.timeline import Timeline, timeline
 from jobqueue.events import Detail
 from jobqueue.memory import MemoryStore
 from jobqueue.simulation import World
-from jobqueue.simulation.timeline import Timeline, timeline
 from jobqueue.store import READING
 
 Source = JobQueue | EventLog | World

@@ -8,7 +8,7 @@ import re
 from html import unescape
 from typing import Any
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import GO_ON, Shown, rich
 
 _WIDGET_STYLE = """

@@ -10,7 +10,7 @@ from lesson.props.start_here import setup as start_here_setup
 from lesson.views import story
 
 from jobqueue import EventLog, JobQueue, ManualClock, RetryPolicy, lifecycle
-from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
+from jobqueue.display.timelines.timeline_svg import TimelinePicture
 
 POLICY = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 HOSTILE = "<script>alert('A')</script>&"

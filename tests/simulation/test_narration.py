@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from jobqueue import EventLog, JobQueue, JobQueueError, Limits, ManualClock, RetryPolicy
+from jobqueue.display.notes import Note
+from jobqueue.display.units import in_seconds, seconds
 from jobqueue.errors import get_wording
 from jobqueue.events import Event, EventKind
 from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import SCENARIOS, run
-from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.narration import narrate
-from jobqueue.simulation.units import in_seconds, seconds
 
 if TYPE_CHECKING:
     from collections.abc import Callable

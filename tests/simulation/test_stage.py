@@ -7,6 +7,7 @@ from collections import Counter
 import pytest
 
 from jobqueue import JobStatus
+from jobqueue.display.notes import Note
 from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.animation import Animation, animation_of
 from jobqueue.simulation.animation.beats import Beat
@@ -21,7 +22,6 @@ from jobqueue.simulation.animation.stage_state import (
     ZOMBIE,
     StageState,
 )
-from jobqueue.simulation.chronicle import Note
 from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
 from tests.cases import one_in

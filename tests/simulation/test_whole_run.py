@@ -6,13 +6,13 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from jobqueue.display.timelines.canvas import Canvas
+from jobqueue.display.timelines.labels import labels_of
+from jobqueue.display.timelines.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
+from jobqueue.display.timelines.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
 from jobqueue.simulation.animation.whole_run import runs_of
 from jobqueue.simulation.captions.measures import Between, When, Which
-from jobqueue.simulation.drawing.canvas import Canvas
-from jobqueue.simulation.drawing.labels import labels_of
-from jobqueue.simulation.drawing.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
-from jobqueue.simulation.drawing.time_axis import WIDTHS, TimeAxis
 from jobqueue.simulation.scenarios import GUIDES
 from tests.simulation.worlds import TOLD
 

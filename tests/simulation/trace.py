@@ -14,12 +14,12 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from textwrap import fill
 
+from jobqueue.display.units import seconds
 from jobqueue.events import Event
 from jobqueue.ids import job_number
 from jobqueue.model import JobStatus, JobView
 from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.narration import breaks, narrate
-from jobqueue.simulation.units import seconds
 from jobqueue.simulation.world import World
 
 _WIDTH = 110

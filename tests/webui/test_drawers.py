@@ -11,16 +11,16 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import jobqueue
+from jobqueue.display.charts.bar_chart import BarChart, Row
+from jobqueue.display.units import in_seconds
 from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import SCENARIOS, Habits, World
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beat_texts import in_stage_words
-from jobqueue.simulation.drawing.bar_chart import BarChart, Row
 from jobqueue.simulation.narration import narrate
 from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
 from jobqueue.simulation.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
-from jobqueue.simulation.units import in_seconds
 from tests.cases import one_in
 from tests.simulation.worlds import SETTINGS, played
 from tests.stored.samples import SIMULATIONS

@@ -11,6 +11,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from jobqueue.display.units import in_seconds, seconds
 from jobqueue.errors import get_wording
 from jobqueue.simulation import World
 from jobqueue.simulation.saved_runs.free_lab import MAX_JOBS
@@ -18,7 +19,6 @@ from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS, encode
 from jobqueue.simulation.saved_runs.playback import REJECTION_ERRORS, Playback
 from jobqueue.simulation.saved_runs.recipe import MAX_INTERVENTIONS, Recipe
 from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
-from jobqueue.simulation.units import in_seconds, seconds
 from webui.board.boards import Board
 
 

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from jobqueue import EventKind, Stats
+from jobqueue.display.charts.bar_chart import BarChart, Row
+from jobqueue.display.units import seconds
 from jobqueue.model import BANDS
-from jobqueue.simulation.drawing.bar_chart import BarChart, Row
-from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
 
 

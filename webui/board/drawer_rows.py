@@ -9,10 +9,10 @@ from collections.abc import Callable
 from textwrap import dedent
 from typing import Any, NamedTuple
 
+from jobqueue.display.units import seconds
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.guarantees.invariants import INVARIANTS, Invariant
-from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
 from webui.board.payload import list_promised_invariants
 

@@ -11,6 +11,8 @@ from typing import Any
 from flask import Blueprint, abort, render_template, request, url_for
 
 from jobqueue import JobStatus, UnknownJobError
+from jobqueue.display.state_diagram import LifeDiagram, path_of
+from jobqueue.display.units import in_seconds, seconds
 from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation.animation.beat_texts import in_stage_words
 from jobqueue.simulation.animation.stage_state import (
@@ -23,11 +25,9 @@ from jobqueue.simulation.animation.stage_state import (
     WORKING,
     where,
 )
-from jobqueue.simulation.drawing.state_diagram import LifeDiagram, path_of
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.saved_runs.link import MAX_SHARED_CODE_CHARS, encode
 from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
-from jobqueue.simulation.units import in_seconds, seconds
 from jobqueue.wording import message
 from webui.board import drawer_rows
 from webui.board.boards import Board

@@ -7,8 +7,10 @@ from contextlib import closing
 from flask import Blueprint, Response, abort, redirect, render_template, request
 from werkzeug.wrappers import Response as BaseResponse
 
-from jobqueue.simulation.drawing import bar_chart, time_axis_style
-from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
+from jobqueue.display.charts import bar_chart
+from jobqueue.display.timelines import time_axis_style
+from jobqueue.display.timelines.timeline_svg import TimelinePicture
+from jobqueue.display.timelines.timeline_text import timeline_text
 from jobqueue.simulation.saved_runs.link import (
     MAX_CODE_CHARS,
     MAX_FILE_BYTES,
@@ -17,7 +19,6 @@ from jobqueue.simulation.saved_runs.link import (
     from_file,
     to_file,
 )
-from jobqueue.simulation.timeline_text import timeline_text
 from webui.board.boards import Board
 from webui.board.charts import build_charts
 from webui.board.story_page import build_board_url

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from functools import cache
 from itertools import chain
 
+from jobqueue.display.timelines.time_axis import TimeAxis
 from jobqueue.simulation.animation.whole_run import MarkedRun, runs_of
-from jobqueue.simulation.drawing.time_axis import TimeAxis
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,12 +17,12 @@ from itertools import chain
 from typing import Literal, TypedDict
 
 from jobqueue import EventKind, StrictPriority
+from jobqueue.display.icons import JobKind, kind_of
 from jobqueue.model import BANDS, band_of
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.cycle import cycle_of, has_credit
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.captions.model import Subject
-from jobqueue.simulation.drawing.icons import JobKind, kind_of
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.scenario import Promises, Scenario, Task
 from webui.board.plan_times import (

@@ -1,10 +1,10 @@
 """Describes all settings that affect a story's outcome, for the list in the Settings panel (`drawers.py`)."""
 
 from jobqueue import DeficitRoundRobin, Limits, StrictPriority
+from jobqueue.display.units import seconds
 from jobqueue.simulation import Habits, Mishap, MishapKind, Scenario, ScenarioOptions, Task
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.saved_runs.recipe import Recipe
-from jobqueue.simulation.units import seconds
 
 SettingRow = tuple[str, str]
 """A label and its formatted value, such as ("attempts", "at most 3")."""

@@ -21,11 +21,11 @@ from urllib.parse import urlencode
 
 from flask import render_template, request, url_for
 
+from jobqueue.display.units import seconds
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, place_guide
 from jobqueue.simulation.animation.stage_state import StageState
-from jobqueue.simulation.units import seconds
 from webui.board.boards import Board
 from webui.board.cards import build_cards
 from webui.board.drawers import TITLES, render_drawer

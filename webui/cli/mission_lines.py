@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from exercises.course import IDEAS
 from exercises.grader.lines import Line, Tone, wrap_lines
+from jobqueue.display.units import seconds
 from jobqueue.installation import jobkit
 from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
 from jobqueue.simulation.missions.proofs import won_words
 from jobqueue.simulation.missions.words import code_of, happened, job_title, job_words, refusal, worker_words
-from jobqueue.simulation.units import seconds
 
 
 def list_missions(wins: dict[str, int]) -> Iterator[Line]:

@@ -8,7 +8,7 @@ its job.
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from jobqueue.simulation.timeline import Bar, BarOutcome, Mark, Rest, Timeline
+from jobqueue.display.timelines.timeline import Bar, BarOutcome, Mark, Rest, Timeline
 from jobqueue.wording import plural
 from webui.compare.job import Status
 from webui.compare.journal import EntryKind

@@ -7,9 +7,9 @@ from flask import abort, request
 
 from jobqueue import JobStatus
 from jobqueue.arguments import check_text
+from jobqueue.display.units import in_seconds
 from jobqueue.errors import get_wording
 from jobqueue.ids import number_of
-from jobqueue.simulation.units import in_seconds
 from jobqueue.wording import DEADLINE_ADVICE, PAYLOAD_ADVICE, capitalised
 from webui.api.problems import API_FIELD_NAMES
 from webui.live.instants import format_utc

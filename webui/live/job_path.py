@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from jobqueue import Attempt, JobStatus, JobView, Outcome, Redrive
-from jobqueue.simulation.drawing.state_diagram import MISS, LifeDiagram, Step
-from jobqueue.simulation.units import seconds
+from jobqueue.display.state_diagram import MISS, LifeDiagram, Step
+from jobqueue.display.units import seconds
 from jobqueue.transitions import TRANSITIONS
 from webui.live.labels import STATUS_LABELS
 

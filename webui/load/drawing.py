@@ -12,7 +12,7 @@ from functools import partial
 
 from markupsafe import Markup
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from jobqueue.simulation.load import LoadRun, Sample, curves, verdict_of
 from jobqueue.simulation.load.bank import slowdown
 from jobqueue.simulation.load.settings import BANK_CAPACITY, SECONDS, TIMEOUT_MILLIS

@@ -8,7 +8,7 @@ from urllib.parse import parse_qsl, urlencode
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, request
 
-from jobqueue.simulation.drawing import plot_style
+from jobqueue.display.charts import plot_style
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, settings, verdict_of
 from webui.board.forms import parse_query_number
 from webui.load import drawing

@@ -16,20 +16,13 @@ from typing import NamedTuple
 
 from flask import render_template, url_for
 
+from jobqueue.display.units import seconds
 from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, find_mission
 from jobqueue.simulation.missions.mission import codes_of
 from jobqueue.simulation.missions.proofs import proofs
 from jobqueue.simulation.missions.rules import Line, rule_of
 from jobqueue.simulation.missions.staged import StagedPlay
-from jobqueue.simulation.missions.words import (
-    Refusal,
-    code_of,
-    job_words,
-    refusal,
-    terms_of,
-    worker_words,
-)
-from jobqueue.simulation.units import seconds
+from jobqueue.simulation.missions.words import Refusal, code_of, job_words, refusal, terms_of, worker_words
 from webui.course import learner
 from webui.course.onward import find_next_mission
 from webui.missions.hints import find_hint

@@ -12,7 +12,7 @@ from importlib.util import find_spec
 from io import BytesIO
 from typing import TYPE_CHECKING, NamedTuple
 
-from jobqueue.simulation.drawing.thumbnail import HEIGHT, WIDTH
+from jobqueue.display.timelines.thumbnail import HEIGHT, WIDTH
 
 if TYPE_CHECKING:
     from PIL.ImageDraw import ImageDraw as Pen

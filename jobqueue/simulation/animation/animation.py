@@ -11,6 +11,7 @@ from difflib import SequenceMatcher
 from functools import lru_cache
 from itertools import chain, groupby, zip_longest
 
+from jobqueue.display.units import seconds
 from jobqueue.events import Event, EventLog
 from jobqueue.queue import JobQueue
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
@@ -22,7 +23,6 @@ from jobqueue.simulation.animation.stage_state import StageState
 from jobqueue.simulation.saved_runs.playback import Playback
 from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_STORY_MILLIS, Recipe, has_room
 from jobqueue.simulation.scenario import Scenario
-from jobqueue.simulation.units import seconds
 from jobqueue.simulation.worker import WorkerState
 from jobqueue.simulation.world import World
 

@@ -15,14 +15,14 @@
 from dataclasses import dataclass, fields, replace
 from typing import Any, NamedTuple
 
+from jobqueue.display.timelines.rows import Flag, Line, Span, Words
+from jobqueue.display.units import brief
 from jobqueue.simulation.animation.numbering import add_disc_lane
 from jobqueue.simulation.animation.placed_captions import as_read
 from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.captions import measures
 from jobqueue.simulation.captions.measures import Happening, Measure, On, Run
 from jobqueue.simulation.captions.model import filled
-from jobqueue.simulation.drawing.rows import Flag, Line, Span, Words
-from jobqueue.simulation.units import brief
 
 
 class MarkedAnswer(NamedTuple):

@@ -7,11 +7,11 @@ a job's status. The other texts here are for beats that have several events, or 
 from collections.abc import Sequence
 from typing import Any
 
+from jobqueue.display.icons import kind_of
+from jobqueue.display.units import seconds
 from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.chronicle import EmptyPolls
-from jobqueue.simulation.drawing.icons import kind_of
 from jobqueue.simulation.narration import OPERATOR, PRODUCER, QUEUE, Sentence
-from jobqueue.simulation.units import seconds
 from jobqueue.wording import capitalised, listed, replace_values
 
 _STATUS_TEXTS = {

@@ -14,11 +14,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from jobqueue.display.notes import Entry
 from jobqueue.events import Event
 from jobqueue.simulation.animation import beat_texts
 from jobqueue.simulation.animation.moves import Move, begins_delay, empty_move, move_of
 from jobqueue.simulation.animation.source import MAX_JOBS_IN_LINE, Source
-from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.citations import Rule
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import due

@@ -2,19 +2,19 @@
 
 `whole_run.py` calls `add_explanations` on the lanes from `story_row.py`. Each function below adds one kind of
 explanation, and does nothing if the run has no use for it. A label is a tuple of wordings, longest first;
-`drawing/rows.py` shows what lines, spans and pins are.
+`timelines/rows.py` shows what lines, spans and pins are.
 """
 
 from dataclasses import replace
 
+from jobqueue.display.icons import kind_of
+from jobqueue.display.timelines.rows import Line, Pin, Span
+from jobqueue.display.timelines.timeline import outcome_word
+from jobqueue.display.units import brief
 from jobqueue.events import EventKind
 from jobqueue.lifecycle import DEADLINE
 from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.captions.measures import When
-from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.rows import Line, Pin, Span
-from jobqueue.simulation.timeline import outcome_word
-from jobqueue.simulation.units import brief
 from jobqueue.simulation.world import World
 
 
@@ -85,14 +85,14 @@ def _label_early_dead_letters(story: StoryRow, world: World) -> None:
     for job in story.shown_jobs():
         if job.job_id in killed_by_deadline and job.deadline is not None and job.ended_at < job.deadline:
             pins = story.lane_by_job[job.job_id].pins
-            # `drawing/lanes.py` adds the pin of a job's end last.
+            # `timelines/lanes.py` adds the pin of a job's end last.
             pins[-1] = replace(pins[-1], words=("its retry would start after the deadline", "retry too late"))
 
 
 def _label_unacknowledged_side_effects(story: StoryRow) -> None:
     """Add a label such as "A sends the mail" to each side effect whose report was lost or rejected.
 
-    `drawing/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
+    `timelines/outside_lane.py` labels an effect with its report, and leaves it "plain" if none arrived.
     "Rejected" alone would read as if the mail hadn't gone out.
     """
     job_types = {job.job_id: job.type for job in story.timeline.jobs}

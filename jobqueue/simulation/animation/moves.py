@@ -10,10 +10,11 @@ JavaScript in `webui/static/js/stage/` apply moves, so a new kind or key has to 
 from collections.abc import Iterable
 from typing import Any
 
+from jobqueue.display.notes import Entry, Note
 from jobqueue.events import Event, EventKind
 from jobqueue.ids import token_of
 from jobqueue.model import band_of
-from jobqueue.simulation.chronicle import EmptyPolls, Entry, Note
+from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.scenario import Outage
 
 Move = dict[str, Any]

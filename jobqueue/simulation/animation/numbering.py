@@ -10,12 +10,12 @@ marker (a `Pin`). An event's `move` is described in `moves.py`.
 from collections.abc import Sequence
 from dataclasses import replace
 
+from jobqueue.display.timelines.rows import AFTER, CENTRED, THIN, Lane, Pin, PinLook, Row, Span
+from jobqueue.display.timelines.timeline import Bar
 from jobqueue.simulation.animation.story_row import StoryRow
 from jobqueue.simulation.captions.measures import Happening, Run, Which
 from jobqueue.simulation.captions.model import Guide
-from jobqueue.simulation.drawing.rows import AFTER, CENTRED, THIN, Lane, Pin, PinLook, Row, Span
 from jobqueue.simulation.scenarios import find_scenario
-from jobqueue.simulation.timeline import Bar
 
 _TOP_LANE_HEIGHT = 24
 _MAX_NUMBERED_DISCS = 12
@@ -138,7 +138,7 @@ def _number_event_marker(story: StoryRow, event: Happening, number: int) -> None
 def _is_symbol_for_event_kind(sign: str, kind: str) -> bool:
     """Return whether `sign` is the symbol that is drawn for this kind of event.
 
-    `drawing/lanes.py` and `drawing/outside_lane.py` choose the symbols.
+    `timelines/lanes.py` and `timelines/outside_lane.py` choose the symbols.
     """
     if kind == "effect":
         return sign.startswith("icon-") and sign != "icon-lost"

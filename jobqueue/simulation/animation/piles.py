@@ -13,9 +13,9 @@ from collections.abc import Collection
 from itertools import groupby
 from typing import NamedTuple
 
+from jobqueue.display.timelines.rows import AFTER, Pin, PinLook
+from jobqueue.display.timelines.timeline import Bar
 from jobqueue.simulation.animation.story_row import StoryRow
-from jobqueue.simulation.drawing.rows import AFTER, Pin, PinLook
-from jobqueue.simulation.timeline import Bar
 
 _MAX_BARS_PER_RUN = 1000
 """Attempts become a pile if more than this many of their average length would fit into the whole run."""

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from jobqueue.display.units import seconds
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move, begins_delay
 from jobqueue.simulation.animation.stage_state import READY, StagedJob, StageState
 from jobqueue.simulation.scenario import Scenario
-from jobqueue.simulation.units import seconds
 
 _MAX_QUESTIONS_BY_TOPIC = {"next job": 4, "late report": 2, "retry": 2, "last attempt": 1, "repeated work": 1}
 _MAX_OPTIONS = 4

@@ -8,9 +8,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from jobqueue.display.notes import Entry
 from jobqueue.scheduling import StrictPriority
 from jobqueue.scheduling.bands import band_at
-from jobqueue.simulation.chronicle import EmptyPolls, Entry
+from jobqueue.simulation.chronicle import EmptyPolls
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.narration import Sentence, narrate
 from jobqueue.simulation.world import World

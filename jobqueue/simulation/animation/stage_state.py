@@ -8,11 +8,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
+from jobqueue.display.icons import kind_of
+from jobqueue.display.units import seconds
 from jobqueue.model import BANDS
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.moves import Move
-from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.units import seconds
 
 # The states of a job on the stage.
 StagedJobState = Literal["waiting", "ready", "running", "succeeded", "dead", "cancelled"]

@@ -18,12 +18,12 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import NamedTuple
 
+from jobqueue.display.icons import kind_of
+from jobqueue.display.timelines.lanes import bar_words, cap_lanes, job_lanes, places_of, worker_lanes
+from jobqueue.display.timelines.outside_lane import outside_lanes
+from jobqueue.display.timelines.rows import FAILED, Lane, Pin, Row, Span
+from jobqueue.display.timelines.timeline import Bar, Cap, Life, Timeline, caps_of
 from jobqueue.simulation.captions.model import WORKERS, Guide, Subject
-from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.lanes import bar_words, cap_lanes, job_lanes, places_of, worker_lanes
-from jobqueue.simulation.drawing.outside_lane import outside_lanes
-from jobqueue.simulation.drawing.rows import FAILED, Lane, Pin, Row, Span
-from jobqueue.simulation.timeline import Bar, Cap, Life, Timeline, caps_of
 from jobqueue.simulation.world import World
 
 _LANE_GROUPING_BY_SUBJECT = {Subject.TENANTS: "tenant", Subject.BANDS: "band"}

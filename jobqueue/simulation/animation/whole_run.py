@@ -14,6 +14,8 @@ second queue, its *twin*, has two rows. Each row is made in four steps:
 
 from dataclasses import dataclass, replace
 
+from jobqueue.display.timelines.rows import TALL_OUTSIDE, THIN, Row
+from jobqueue.display.timelines.timeline_svg import TimelinePicture
 from jobqueue.simulation.animation.answer_marks import AnswerMarker
 from jobqueue.simulation.animation.explanations import add_explanations
 from jobqueue.simulation.animation.numbering import add_lane_for, number_events
@@ -21,8 +23,6 @@ from jobqueue.simulation.animation.piles import add_piles
 from jobqueue.simulation.animation.placed_captions import guide_of, original_run
 from jobqueue.simulation.animation.story_row import StoryRow, story_row
 from jobqueue.simulation.captions.measures import Run
-from jobqueue.simulation.drawing.rows import TALL_OUTSIDE, THIN, Row
-from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
 from jobqueue.simulation.scenarios import find_scenario
 from jobqueue.simulation.world import run as play
 

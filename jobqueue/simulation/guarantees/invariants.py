@@ -12,18 +12,13 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from jobqueue.arguments import MAX_INTEGER
+from jobqueue.display.units import seconds
 from jobqueue.events import Event, EventKind
 from jobqueue.model import JobStatus
 from jobqueue.retry import RetryRule
-from jobqueue.simulation.guarantees.fairness import (
-    bands_get_slots,
-    has_limits,
-    limits_hold,
-    tenants_take_turns,
-)
+from jobqueue.simulation.guarantees.fairness import bands_get_slots, has_limits, limits_hold, tenants_take_turns
 from jobqueue.simulation.guarantees.ledger import ENDINGS, JobRecord, Ledger
 from jobqueue.simulation.scenario import Promises
-from jobqueue.simulation.units import seconds
 from jobqueue.wording import message
 
 _REPORT_VERBS = {

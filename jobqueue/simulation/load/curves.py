@@ -6,12 +6,12 @@ The load lab simulates a busy queue for `SECONDS` seconds. A `LoadRun` has a sam
 
 from collections.abc import Sequence
 
-from jobqueue.simulation.drawing import plot
+from jobqueue.display.charts import plot
 from jobqueue.simulation.load.run import LoadRun
 from jobqueue.simulation.load.settings import SECONDS
 
 Curves = dict[str, Sequence[float]]
-"""A number for each second, by the curve's look (a class of `drawing/plot_style.py`), from back to front."""
+"""A number for each second, by the curve's look (a class of `charts/plot_style.py`), from back to front."""
 
 _SMOOTHING_SECONDS = 2
 

@@ -13,15 +13,16 @@ from itertools import chain
 from typing import TypeVar
 
 from jobqueue.clock import ManualClock
+from jobqueue.display.notes import Entry, Note, NoteKind
+from jobqueue.display.timelines.timeline import Timeline, timeline
 from jobqueue.errors import JobQueueError
 from jobqueue.events import Event, EventLog
 from jobqueue.model import DEAD, PENDING, RUNNING, JobStatus, JobView, Lease
 from jobqueue.queue import JobQueue, rebuilt
-from jobqueue.simulation.chronicle import Chronicle, Entry, Note, NoteKind, why_nothing
+from jobqueue.simulation.chronicle import Chronicle, why_nothing
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, Violation
 from jobqueue.simulation.missions.mission import LAMPS, LEASE_MILLIS, ONE_EFFECT, Mission, Move, Receiver
 from jobqueue.simulation.scenario import Promises, Task
-from jobqueue.simulation.timeline import Timeline, timeline
 
 T = TypeVar("T")
 

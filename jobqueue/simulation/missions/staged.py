@@ -6,13 +6,13 @@ The stage is the board's animated picture, and a beat is one moment on it, with 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from jobqueue.display.notes import Entry
 from jobqueue.model import JobStatus
 from jobqueue.simulation.animation import moves as motions
 from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat, BeatWriter
 from jobqueue.simulation.animation.source import MAX_JOBS_IN_LINE, Source
 from jobqueue.simulation.animation.stage_state import RUNNING, StageState
-from jobqueue.simulation.chronicle import Entry
 from jobqueue.simulation.guarantees.checker import Violation
 from jobqueue.simulation.missions.mission import POLLING_VERBS, Mission, Move
 from jobqueue.simulation.missions.play import Play

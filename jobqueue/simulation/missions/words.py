@@ -15,13 +15,13 @@ from dataclasses import dataclass
 from functools import cache
 from textwrap import dedent
 
+from jobqueue.display.units import seconds
 from jobqueue.model import JobStatus, JobView
 from jobqueue.scheduling import WeightedBands
 from jobqueue.simulation.glossary import TERMS
 from jobqueue.simulation.missions.mission import Mission, Move
 from jobqueue.simulation.missions.play import Play, Step
 from jobqueue.simulation.narration import due, narrate
-from jobqueue.simulation.units import seconds
 from jobqueue.wording import capitalised
 
 

@@ -10,12 +10,12 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from jobqueue import Event, JobQueue, WeightedBands
+from jobqueue.display.icons import symbol
+from jobqueue.display.svg import tag
+from jobqueue.display.units import brief
 from jobqueue.model import band_of
 from jobqueue.scheduling.bands import band_at
 from jobqueue.scheduling.strict import rank
-from jobqueue.simulation.drawing.icons import symbol
-from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.units import brief
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import Frame, render_heading

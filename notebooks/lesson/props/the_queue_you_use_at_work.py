@@ -10,8 +10,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from jobqueue.simulation.drawing.svg import PALETTE, tag
-from jobqueue.simulation.drawing.timeline_svg import TimelinePicture
+from jobqueue.display.svg import PALETTE, tag
+from jobqueue.display.timelines.timeline_svg import TimelinePicture
 from lesson.cell_errors import LessonError
 from lesson.display import Shown, card, coloured
 from lesson.kernel import not_in_browser, status_line

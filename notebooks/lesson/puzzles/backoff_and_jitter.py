@@ -12,7 +12,7 @@ from itertools import accumulate
 from statistics import mean
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing import plot
+from jobqueue.display.charts import plot
 from lesson.charts import render_chart_card, render_legend
 from lesson.display import Shown
 from lesson.puzzles.guard import collect_learner_durations

@@ -6,7 +6,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from jobqueue.simulation.drawing import plot
+from jobqueue.display.charts import plot
 from lesson.display import Shown
 from lesson.puzzles.guard import Stop, call_learner_code
 from lesson.puzzles.rounds import Curve, Round, draw_curves, draw_time_chart, format_count

@@ -11,7 +11,7 @@ from copy import deepcopy
 from types import FrameType
 from typing import Any, NamedTuple
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel
 from lesson.props.durability_and_idempotency.plug import Computer, Entries, describe_entries

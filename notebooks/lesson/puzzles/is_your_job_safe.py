@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label

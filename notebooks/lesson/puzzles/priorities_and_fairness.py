@@ -6,8 +6,8 @@ from itertools import count
 from typing import NamedTuple
 
 from jobqueue import JobQueue, ManualClock, WeightedBands
+from jobqueue.display.svg import tag
 from jobqueue.model import band_of
-from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.puzzles.guard import Stop, call_learner_code

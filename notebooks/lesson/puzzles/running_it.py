@@ -12,7 +12,7 @@ from functools import cache
 from typing import NamedTuple
 
 from jobqueue import JobQueue, Lease, ManualClock, RetryPolicy
-from jobqueue.simulation.drawing import plot
+from jobqueue.display.charts import plot
 from lesson.display import Shown
 from lesson.lanes import EndLabel, Lane, LaneLook
 from lesson.puzzles.guard import Stop, call_learner_code

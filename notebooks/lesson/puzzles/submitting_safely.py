@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue import JobQueue, ManualClock, RequestKeyConflictError
 from jobqueue.arguments import no_connection
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label

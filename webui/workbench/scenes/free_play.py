@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from jobqueue import JobStatus
 from jobqueue.display.markup import excerpt
-from jobqueue.simulation.units import seconds
+from jobqueue.display.units import seconds
 from jobqueue.wording import listed, plural
 from webui.front.options import NewJob
 from webui.workbench.scenes.answer_calls import Delivery

@@ -12,7 +12,7 @@ from typing import TypeVar
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.running import Answer, AnswerSession, OutOfTime, Stopped, Unloadable, open_host
 from jobqueue import JobStatus, ManualClock, RetryPolicy
-from jobqueue.simulation.units import seconds
+from jobqueue.display.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError, LoggedCall

@@ -10,9 +10,9 @@ from typing import Any, NamedTuple
 
 from jobqueue import IllegalStateError, ManualClock
 from jobqueue.arguments import check_integer
-from jobqueue.simulation.drawing.icons import symbol
-from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.units import brief
+from jobqueue.display.icons import symbol
+from jobqueue.display.svg import tag
+from jobqueue.display.units import brief
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import Frame, render_heading, render_label

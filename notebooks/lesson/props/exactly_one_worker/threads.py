@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from exercises.grader.races.api import Bounds, EventKind, Exploration, Outcome, Schedule, patched
 from exercises.grader.races.api import Step as ThreadStep
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown, build_message_card, card
 from lesson.props.exactly_one_worker.calls import (
     ThreadCalls,

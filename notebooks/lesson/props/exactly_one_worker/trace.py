@@ -6,8 +6,8 @@ The HTML table is made from the grader's rows. The output's text form is what th
 from collections.abc import Sequence
 
 from exercises.grader.races.api import Outcome, RaceRow, RowKind, Seen, printed, race_rows
-from jobqueue.simulation.drawing.columns import Step, worker_columns
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.columns import Step, worker_columns
+from jobqueue.display.svg import tag
 from lesson.display import PRE, Shown, card, coloured
 from lesson.props.exactly_one_worker.calls import ThreadCalls, parse_thread_results
 

@@ -4,7 +4,7 @@ import sys
 from types import FrameType, SimpleNamespace
 from typing import Any
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 
 _PLAIN_DATA = (str, int, list, tuple, dict, set, type(None))  # which leaves out locks

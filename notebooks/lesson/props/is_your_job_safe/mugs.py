@@ -5,7 +5,7 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from jobqueue.arguments import check_integer
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from jobqueue.wording import plural
 from lesson.cell_errors import LessonError
 from lesson.display import Shown

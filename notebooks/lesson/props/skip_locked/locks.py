@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from textwrap import fill, shorten
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.props.skip_locked.server import DONE, NO_ROW
 from lesson.shapes import build_drawing, build_narrow_drawing, draw_box, draw_centered_text, draw_text

@@ -13,8 +13,8 @@ import json
 import re
 
 from exercises.system.postgres_server import INSTALL, NoServerError, url
+from jobqueue.display.svg import tag
 from jobqueue.installation import install_command
-from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
 from lesson.props.skip_locked.locks import find_double_claims, locks
 from lesson.props.skip_locked.recording import BEGIN, TABLE, Step, find_recorded_result

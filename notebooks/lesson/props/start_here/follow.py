@@ -8,7 +8,7 @@ import time
 from typing import Any
 
 from jobqueue import Attempt, JobQueue, JobStatus, JobView
-from jobqueue.simulation.units import brief
+from jobqueue.display.units import brief
 from jobqueue.wording import NO_HANDLER_FOR
 from lesson.cell_errors import LessonError
 from lesson.kernel import find_ipython_shell

@@ -6,7 +6,7 @@
 from typing import NamedTuple
 
 from jobqueue import JobStatus
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import PRE, Shown, card, rich
 from lesson.scene_parts import setup
 

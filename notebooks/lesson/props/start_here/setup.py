@@ -6,8 +6,8 @@ from importlib import import_module
 from importlib.metadata import PackageNotFoundError, version
 from typing import NamedTuple
 
+from jobqueue.display.svg import tag
 from jobqueue.installation import can_advise_make, lab_command
-from jobqueue.simulation.drawing.svg import tag
 from lesson.display import Shown, card
 from lesson.kernel import IN_BROWSER
 

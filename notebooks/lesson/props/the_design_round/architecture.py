@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
+from jobqueue.display.svg import frame, style_sheet, tag
 from lesson.display import Shown, picture
 
 # All sizes are pixels. The boxes stand in a grid of three columns and three rows.

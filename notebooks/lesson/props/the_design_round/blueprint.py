@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.props.the_design_round.architecture import Arrow, DiagramBox, draw_diagram

@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from exercises.course import IDEAS, LESSON_ORDER
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.cell_errors import LessonError, WrongNameError
 from lesson.display import Shown, card, rich
 from lesson.kernel import widgets_work

@@ -15,8 +15,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, ClassVar
 
+from jobqueue.display.svg import tag
 from jobqueue.installation import NO_COLORS, install_command
-from jobqueue.simulation.drawing.svg import tag
 from lesson.display import PRE, Shown, card
 from lesson.kernel import IN_BROWSER, status_line
 from lesson.scene_parts import setup

@@ -20,8 +20,8 @@ from exercises.grader.progress import DIGESTS, SOLVED_EIGHT, WORKER, count_puzzl
 from exercises.grader.races.api import MADE_CODE
 from exercises.grader.running import run as run_all_checks
 from exercises.system.files import create_if_missing, write_whole
+from jobqueue.display.svg import tag
 from jobqueue.installation import jobkit
-from jobqueue.simulation.drawing.svg import tag
 from lesson.cell_errors import LessonError
 from lesson.display import PRE, Shown, card, coloured, rich
 from lesson.kernel import IN_BROWSER, status_line

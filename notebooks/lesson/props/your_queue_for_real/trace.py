@@ -4,7 +4,7 @@ import time
 from dataclasses import dataclass, field
 from typing import Any
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import PRE, Shown, build_message_card
 from lesson.job_lanes import build_attempt_bar
 from lesson.lanes import Bar, EndLabel, Lane, LaneLook, LaneMarker

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from jobqueue import AdmissionError, JobQueue, Lease, Limits, ManualClock, WeightedBands
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
 from lesson.puzzles.guard import Stop, call_learner_code

@@ -9,7 +9,7 @@ from collections import Counter
 
 from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WINDOW_MILLIS
 from jobqueue import JobStatus
-from jobqueue.simulation.units import seconds
+from jobqueue.display.units import seconds
 from jobqueue.wording import plural
 from webui.front.workers import SHORT_LEASE, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.scenes.part_one import (

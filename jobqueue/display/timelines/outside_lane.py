@@ -8,10 +8,10 @@ frozen or dead. The output is described in `rows.py`. A label is a tuple of word
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.rows import Lane, Pin, PinLook, Span, Words
-from jobqueue.simulation.timeline import Effect, Mark, MarkKind, Timeline, outcome_word
-from jobqueue.simulation.units import brief_rounded
+from jobqueue.display.icons import kind_of
+from jobqueue.display.timelines.rows import Lane, Pin, PinLook, Span, Words
+from jobqueue.display.timelines.timeline import Effect, Mark, MarkKind, Timeline, outcome_word
+from jobqueue.display.units import brief_rounded
 
 _MARK_STYLES: dict[MarkKind, tuple[PinLook, str, str]] = {
     "crashed": ("dead", "face-crashed", "crashes"),

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.rows import Row
+from jobqueue.display.timelines.rows import Row
 
 _MIN_AXIS_FRACTION = 2 / 3  # of the axis
 

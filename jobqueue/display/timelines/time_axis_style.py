@@ -8,7 +8,7 @@ one of `time_axis.WIDTHS`. `tl-wide-N` and `tl-narrow-N` leave N pixels for the 
 chooses. The padding on the right is `rows.RIGHT_MARGIN`.
 """
 
-from jobqueue.simulation.drawing.svg import themed
+from jobqueue.display.svg import themed
 
 _RULES = """
 div.tl { container: tl / inline-size; overflow: hidden; }

@@ -6,7 +6,7 @@ The `@container` rules show one of three sets of labels; their widths must match
 `themed` gives each color such as `var(--ink)` a fallback for notebooks. The CSS ends up in pages, on one line.
 """
 
-from jobqueue.simulation.drawing.svg import themed
+from jobqueue.display.svg import themed
 
 STYLE = themed("""
 .ch-card { box-sizing: border-box; max-width: 880px; margin: 6px 0; padding: 12px 16px; border: 1px solid

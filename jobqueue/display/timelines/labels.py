@@ -8,14 +8,14 @@ fits is drawn, or none. The `tl-` classes are in `time_axis_style.py`.
 
 from collections.abc import Iterator
 
-from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.canvas import Canvas
-from jobqueue.simulation.drawing.header_labels import header_labels
-from jobqueue.simulation.drawing.icons import SYMBOLS
-from jobqueue.simulation.drawing.pin_labels import pins_with_text_below, pins_with_text_beside, small_pins
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import TALL_OUTSIDE, THIN, Lane, Span, width_of
-from jobqueue.simulation.drawing.svg import percent, tag
+from jobqueue.display.icons import SYMBOLS
+from jobqueue.display.svg import percent, tag
+from jobqueue.display.timelines import signs
+from jobqueue.display.timelines.canvas import Canvas
+from jobqueue.display.timelines.header_labels import header_labels
+from jobqueue.display.timelines.pin_labels import pins_with_text_below, pins_with_text_beside, small_pins
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import TALL_OUTSIDE, THIN, Lane, Span, width_of
 
 NAME_GAP = 14
 """The pixels between a lane's name and the axis."""

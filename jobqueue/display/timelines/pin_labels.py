@@ -9,11 +9,11 @@ A pin is a marker for an event, such as a frozen face with the text "A is frozen
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.canvas import Canvas, text_beside
-from jobqueue.simulation.drawing.pin_layout import PlacedPin, at_its_instant, place_pins
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, FAILED, ICON_SIZE, Lane, Pin
+from jobqueue.display.timelines import signs
+from jobqueue.display.timelines.canvas import Canvas, text_beside
+from jobqueue.display.timelines.pin_layout import PlacedPin, at_its_instant, place_pins
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import AFTER, BEFORE, CENTRED, FAILED, ICON_SIZE, Lane, Pin
 
 # On an axis of at least this many pixels, a tall lane's pins are enlarged by this factor.
 _WIDE_AXIS = 500

@@ -16,9 +16,9 @@ from dataclasses import dataclass, field
 from math import ceil
 from typing import Literal
 
-from jobqueue.simulation.drawing.icons import SYMBOLS
-from jobqueue.simulation.drawing.svg import percent
-from jobqueue.simulation.timeline import Effect
+from jobqueue.display.icons import SYMBOLS
+from jobqueue.display.svg import percent
+from jobqueue.display.timelines.timeline import Effect
 
 LANE = 34
 """The usual height of a lane."""

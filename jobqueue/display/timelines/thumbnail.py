@@ -3,8 +3,8 @@
 `webui/site/preview.py` reads the `<rect>` elements back to make a PNG, so draw nothing but those.
 """
 
-from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.timeline import Timeline
+from jobqueue.display.svg import tag
+from jobqueue.display.timelines.timeline import Timeline
 
 # In pixels.
 WIDTH = 150

@@ -12,15 +12,15 @@ policy forbids inline styles.
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.canvas import Canvas
-from jobqueue.simulation.drawing.labels import NAME_GAP, WIDEST_GUTTER, labels_of
-from jobqueue.simulation.drawing.lull import find_lull
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import RIGHT_MARGIN, Flag, Lane, Line, Pin, Row, Span, Words, width_of
-from jobqueue.simulation.drawing.svg import frame, percent, tag
-from jobqueue.simulation.drawing.time_axis_style import STYLE
-from jobqueue.simulation.units import brief
+from jobqueue.display.svg import frame, percent, tag
+from jobqueue.display.timelines import signs
+from jobqueue.display.timelines.canvas import Canvas
+from jobqueue.display.timelines.labels import NAME_GAP, WIDEST_GUTTER, labels_of
+from jobqueue.display.timelines.lull import find_lull
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import RIGHT_MARGIN, Flag, Lane, Line, Pin, Row, Span, Words, width_of
+from jobqueue.display.timelines.time_axis_style import STYLE
+from jobqueue.display.units import brief
 
 __all__ = ["WIDTHS", "Lane", "Line", "Pin", "Row", "Span", "TimeAxis", "Words", "width_of"]
 

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from jobqueue.simulation.drawing.svg import frame, style_sheet, tag
+from jobqueue.display.svg import frame, style_sheet, tag
 from jobqueue.wording import truncate
 
 # In pixels. From left to right, a row has its label, a rail with the bar on it, and its value.

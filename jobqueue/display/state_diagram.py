@@ -9,10 +9,8 @@ a key of that table, such as "poll". `state_layout.py` has the positions of the 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from jobqueue.events import EventKind
-from jobqueue.model import JobStatus
-from jobqueue.simulation.chronicle import Entry, Note
-from jobqueue.simulation.drawing.state_layout import (
+from jobqueue.display.notes import Entry, Note
+from jobqueue.display.state_layout import (
     BOX_HALF_HEIGHT,
     BOX_HALF_WIDTH,
     DOT_RADIUS,
@@ -20,8 +18,10 @@ from jobqueue.simulation.drawing.state_layout import (
     ArrowShape,
     arrow_shapes,
 )
-from jobqueue.simulation.drawing.svg import frame, tag
-from jobqueue.simulation.units import seconds
+from jobqueue.display.svg import frame, tag
+from jobqueue.display.units import seconds
+from jobqueue.events import EventKind
+from jobqueue.model import JobStatus
 from jobqueue.transitions import TRANSITIONS
 
 WIDTH, HEIGHT = 920, 406

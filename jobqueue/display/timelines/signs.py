@@ -11,8 +11,9 @@ a `pile` shows that many small squares instead, one for each attempt that is too
 
 from dataclasses import replace
 
-from jobqueue.simulation.drawing.icons import SYMBOLS, symbol
-from jobqueue.simulation.drawing.rows import (
+from jobqueue.display.icons import SYMBOLS, symbol
+from jobqueue.display.svg import tag
+from jobqueue.display.timelines.rows import (
     CENTRED,
     FAILED,
     ICON_SIZE,
@@ -23,7 +24,6 @@ from jobqueue.simulation.drawing.rows import (
     PinLook,
     width_of,
 )
-from jobqueue.simulation.drawing.svg import tag
 
 UPPER_LINE_Y = -7
 """The height of the first line of a text that has two."""

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from math import inf
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.canvas import EDGE_GAP, LANE_LEFT, Canvas
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import AFTER, BEFORE, CENTRED, Pin
+from jobqueue.display.timelines.canvas import EDGE_GAP, LANE_LEFT, Canvas
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import AFTER, BEFORE, CENTRED, Pin
 
 _PIN_GAP = 1  # the pixels between two pins that were pushed apart
 

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from jobqueue.display.icons import kind_of
+from jobqueue.display.timelines.rows import AFTER, BEFORE, FAILED, Lane, Pin, PinLook, Span, Words
+from jobqueue.display.timelines.timeline import Bar, Cap, Gap, JobEnding, Life, Timeline, outcome_word
+from jobqueue.display.units import brief_rounded, seconds
 from jobqueue.model import BANDS
-from jobqueue.simulation.drawing.icons import kind_of
-from jobqueue.simulation.drawing.rows import AFTER, BEFORE, FAILED, Lane, Pin, PinLook, Span, Words
-from jobqueue.simulation.timeline import Bar, Cap, Gap, JobEnding, Life, Timeline, outcome_word
-from jobqueue.simulation.units import brief_rounded, seconds
 
 _ENDING_STYLES: dict[JobEnding, tuple[PinLook, str]] = {
     "done": ("ok", "✓"),

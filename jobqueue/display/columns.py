@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 
 # Translucent colors work on both light and dark pages.
 _CELL_STYLE = "text-align:left;vertical-align:top;padding:3px 8px;border-left:2px solid #8886"

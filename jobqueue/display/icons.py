@@ -6,7 +6,7 @@ job type an icon of its own, add its shapes to `_ICONS` and a row to `_JOB_KINDS
 
 from typing import NamedTuple
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 
 _ICONS = {
     "mail": '<path d="M-13-9h26v18h-26zM-13-9l13 10 13-10" />',

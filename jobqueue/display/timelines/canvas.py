@@ -10,10 +10,10 @@ because a page stretches the axis beyond the width for which the labels were pla
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import RIGHT_MARGIN, Row, Words
-from jobqueue.simulation.drawing.svg import percent, tag
+from jobqueue.display.svg import percent, tag
+from jobqueue.display.timelines import signs
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import RIGHT_MARGIN, Row, Words
 
 EDGE_GAP = 2
 """The pixels that stay empty at the picture's left and right edge."""

@@ -7,7 +7,7 @@
 A *lane* is one worker's or job's row. A *bar* is an attempt, a *mark* is a single event, a *rest* is a worker's
 downtime, a *life* is a job's history, and a *gap* is a period in which no worker holds the job.
 
-`timeline` builds the timeline, `drawing/` draws it, and `timeline_text.py` prints it. The events can come from
+`timeline` builds the timeline, `lanes.py` draws it, and `timeline_text.py` prints it. The events can come from
 a flawed queue, so nothing here assumes that they follow the rules.
 """
 
@@ -15,9 +15,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
+from jobqueue.display.notes import Entry, Note
 from jobqueue.events import Event, EventKind
 from jobqueue.model import band_of
-from jobqueue.simulation.chronicle import Entry, Note
 
 BarOutcome = Literal["running", "succeeded", "failed", "expired", "released", "refused"]
 MarkKind = Literal["refused", "crashed", "restarted", "effect", "believed"]

@@ -17,10 +17,10 @@ returns its middle, or None if it doesn't fit.
 
 from collections.abc import Iterator
 
-from jobqueue.simulation.drawing import signs
-from jobqueue.simulation.drawing.canvas import EDGE_GAP, Canvas, text_beside
-from jobqueue.simulation.drawing.room import Room
-from jobqueue.simulation.drawing.rows import STRIP, Flag, Line, width_of
+from jobqueue.display.timelines import signs
+from jobqueue.display.timelines.canvas import EDGE_GAP, Canvas, text_beside
+from jobqueue.display.timelines.room import Room
+from jobqueue.display.timelines.rows import STRIP, Flag, Line, width_of
 
 # In pixels.
 _STRIP_TEXT_Y = STRIP / 2 + 2  # from a strip's top to the middle of its text

@@ -13,7 +13,7 @@ no view box, so a plot fits any width and its text keeps its size.
 import math
 from collections.abc import Callable, Iterable, Sequence
 
-from jobqueue.simulation.drawing.svg import tag
+from jobqueue.display.svg import tag
 
 _WIDTHS = {"ch-narrow": 240, "ch-medium": 420, "ch-wide": 620}
 """Labels are chosen once for each of these minimum widths, in pixels. `plot_style.py` has the same numbers."""

@@ -9,8 +9,8 @@ frozen or dead. A *zombie* is a worker that goes on after its lease has expired;
 `ghost_until`.
 """
 
-from jobqueue.simulation.timeline import Bar, Mark, MarkKind, Rest, Timeline, outcome_word
-from jobqueue.simulation.units import seconds
+from jobqueue.display.timelines.timeline import Bar, Mark, MarkKind, Rest, Timeline, outcome_word
+from jobqueue.display.units import seconds
 
 _TIME_WIDTH = 11
 _MARK_VERBS: dict[MarkKind, str] = {

@@ -12,14 +12,14 @@ lanes.
 
 from collections.abc import Mapping
 
-from jobqueue.simulation.drawing.lanes import bar_words, job_lanes, worker_lanes
-from jobqueue.simulation.drawing.outside_lane import outside_lanes
-from jobqueue.simulation.drawing.rows import Row
-from jobqueue.simulation.drawing.svg import tag
-from jobqueue.simulation.drawing.time_axis import TimeAxis
-from jobqueue.simulation.drawing.time_axis_style import STYLE
-from jobqueue.simulation.timeline import Cap, Timeline
-from jobqueue.simulation.units import seconds
+from jobqueue.display.svg import tag
+from jobqueue.display.timelines.lanes import bar_words, job_lanes, worker_lanes
+from jobqueue.display.timelines.outside_lane import outside_lanes
+from jobqueue.display.timelines.rows import Row
+from jobqueue.display.timelines.time_axis import TimeAxis
+from jobqueue.display.timelines.time_axis_style import STYLE
+from jobqueue.display.timelines.timeline import Cap, Timeline
+from jobqueue.display.units import seconds
 
 _REPORT_VERBS = {"refused": "is rejected", "believed": "is accepted"}
 """The kinds of `Mark` that the description mentions, with their verbs. "believed" is a zombie's report."""
