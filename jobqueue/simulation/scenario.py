@@ -1,7 +1,7 @@
 """The records that define a scenario: its queue, workers, jobs and planned failures.
 
-These records only describe. `scenarios/` has the built-in ones, and `world.py` plays them. All instants and
-durations are integer milliseconds. Saved tests construct these classes, so their fields can't be renamed.
+These records only describe. `world.py` plays them. All instants and durations are integer milliseconds.
+Saved tests construct these classes, so their fields can't be renamed.
 """
 
 import inspect
@@ -14,7 +14,6 @@ from jobqueue.lifecycle import Lifecycle
 from jobqueue.queue import JobQueue
 from jobqueue.retry import Jitter, RetryBudget, RetryPolicy
 from jobqueue.scheduling import DispatchLimit, Limits, StrictPriority, WeightedBands
-from jobqueue.simulation.captions.model import Guide
 
 
 class FlawedQueue(JobQueue):
@@ -226,10 +225,7 @@ class Scenario:
         pokes: the scripted user actions.
         seed: the random seed for the spread of working times.
         teaser_at: an instant that shows what the story is about, without giving away the end.
-        lesson: the notebook about the same idea.
-        exercise: the exercise about the same idea.
         flaw: what is wrong with the queue in this story; None for the correct queue.
-        guide: the question, captions and answer of a story on the board; None for any other scenario.
     """
 
     name: str
@@ -246,10 +242,7 @@ class Scenario:
     work_millis: Mapping[str, int] = field(default_factory=dict)
     seed: int = 1
     teaser_at: int = 0
-    lesson: str = ""
-    exercise: str = ""
     flaw: Flaw | None = None
-    guide: Guide | None = field(default=None, repr=False, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,11 +1,5 @@
 """Runs a scenario in a `World`, which holds a queue, its clock, workers and producers.
 
->>> from jobqueue.simulation import find_scenario
->>> world = World(find_scenario("zombie"))
->>> world.advance_to(1000)
->>> world.crash("A")
-True
-
 Producers and workers schedule their actions in an `Engine`, which runs them when a caller advances the time.
 All randomness comes from the seed. The board, the lessons and the tests all play stories through `World`, which
 also implements its workers' `Surroundings`.

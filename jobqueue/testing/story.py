@@ -202,11 +202,11 @@ class Story:
 
     def timeline(self) -> "Timeline":
         """Return the run's `Timeline`, which shows when each worker held each lease."""
+        from jobqueue.display import notes as drawn  # noqa: PLC0415 - a test needs no timeline
         from jobqueue.display.timelines.timeline import timeline  # noqa: PLC0415
-        from jobqueue.simulation import chronicle  # noqa: PLC0415 - a test needs no simulator
 
-        notes = [chronicle.Note(*astuple(note)) for note in self.notes]
-        entries: list[Event | chronicle.Note] = [*self.log, *notes]
+        notes = [drawn.Note(*astuple(note)) for note in self.notes]
+        entries: list[Event | drawn.Note] = [*self.log, *notes]
         entries.sort(key=lambda entry: entry.at)
         return timeline(entries, self.workers, entries[-1].at)
 

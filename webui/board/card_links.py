@@ -9,10 +9,11 @@ from itertools import chain
 
 from flask import url_for
 
-from jobqueue.simulation import SCENARIOS, Scenario
+from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.animation.placed_captions import placed_guide_of
 from jobqueue.simulation.missions import MISSIONS, Mission
 from jobqueue.simulation.scenarios import GUIDES
+from jobqueue.simulation.scenarios.story import Story
 from webui.board.catalogue import FLAWED, TWIN, find_next_main_story, group_variants_by_kind
 from webui.course import learner
 from webui.course.map import choose_build_it_link
@@ -45,7 +46,7 @@ def build_answer_url(name: str) -> str:
     return f"{build_story_url(name)}?position={position}&at={at}"
 
 
-def list_flawed_variant_links(shown: Scenario, main: Scenario) -> list[CardLink]:
+def list_flawed_variant_links(shown: Story, main: Story) -> list[CardLink]:
     """Return a link to each variant of a story that runs on a deliberately flawed queue.
 
     If the page already shows one of these variants, its link leads back to the original story.
@@ -60,7 +61,7 @@ def list_flawed_variant_links(shown: Scenario, main: Scenario) -> list[CardLink]
     return switches
 
 
-def list_related_links(story: Scenario, main: Scenario) -> list[CardLink]:
+def list_related_links(story: Story, main: Story) -> list[CardLink]:
     """Return links to related stories, and to the lesson, mission and exercise on the story's topic.
 
     A related story either contrasts with this story, or is the other part of a two-part story.
@@ -85,7 +86,7 @@ def list_related_links(story: Scenario, main: Scenario) -> list[CardLink]:
     return links
 
 
-def _find_closest_mission(story: Scenario) -> Mission | None:
+def _find_closest_mission(story: Story) -> Mission | None:
     """Return the mission that is most similar to a story, among the missions of its lesson."""
 
     def score_similarity(mission: Mission) -> tuple[bool, ...]:  # most important criterion first
@@ -100,7 +101,7 @@ def _find_closest_mission(story: Scenario) -> Mission | None:
     return max(missions, key=score_similarity, default=None)
 
 
-def build_next_story_link(story: Scenario, main: Scenario) -> CardLink:
+def build_next_story_link(story: Story, main: Story) -> CardLink:
     """Return the link to the next story, or to the course after the last story.
 
     The order is that of the learner's shortcut if the story is on that shortcut, and otherwise that of the

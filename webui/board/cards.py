@@ -8,9 +8,10 @@ the stops, and `card_links.py` makes the answer card's links.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from jobqueue.simulation import SCENARIOS, Scenario
+from jobqueue.simulation import SCENARIOS, find_scenario
 from jobqueue.simulation.animation.placed_captions import PlacedGuide, placed_guide_of
 from jobqueue.simulation.captions.model import Knob, filled
+from jobqueue.simulation.scenarios.story import Story
 from webui.board.card_links import (
     CardLink,
     build_answer_url,
@@ -63,11 +64,12 @@ class Cards:
     following: CardLink  # to the next story, or to the course's map after the last
 
 
-def build_cards(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Cards:
+def build_cards(name: str, placed: PlacedGuide, guess: int | None) -> Cards:
     """Build the cards that show a story's question before it plays, and the answer afterward.
 
     `guess` is the index of the option that the reader chose. An invalid index is ignored.
     """
+    shown = find_scenario(name)
     main = get_main_story(shown)
     story = SCENARIOS.get(shown.name, main)  # a stop isn't in `SCENARIOS`, and counts as its story
     return Cards(
@@ -81,7 +83,7 @@ def build_cards(shown: Scenario, placed: PlacedGuide, guess: int | None) -> Card
     )
 
 
-def _iter_endings(shown: Scenario, story: Scenario, knob: Knob | None) -> Iterator[StoryEnding]:
+def _iter_endings(shown: Story, story: Story, knob: Knob | None) -> Iterator[StoryEnding]:
     """Yield a `StoryEnding` for each value of the story's adjustable setting, `knob`."""
     values = {knob.name_at(story.name, stop): stop.value for stop in knob.stops} if knob else {story.name: ""}
     pictures = draw_compared_scenarios(tuple(values), is_shared=knob is None or knob.shares_axis)

@@ -9,9 +9,10 @@ from functools import cache
 from itertools import chain, pairwise
 
 from exercises.course import IDEAS
-from jobqueue.simulation import SCENARIOS, Scenario
+from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.captions.model import Guide
 from jobqueue.simulation.scenarios import GUIDES
+from jobqueue.simulation.scenarios.story import Story
 
 # The kinds of variant. Each is also the label of its links.
 TWIN = "Its twin"
@@ -20,9 +21,9 @@ FLAWED = "Break a rule"
 
 
 @cache
-def group_stories_by_chapter() -> dict[str, list[Scenario]]:
+def group_stories_by_chapter() -> dict[str, list[Story]]:
     """Return the main stories by chapter, in the order of the course."""
-    stories_by_chapter: dict[str, list[Scenario]] = {}
+    stories_by_chapter: dict[str, list[Story]] = {}
     for idea in IDEAS.values():
         # First those that the course lists for a lesson, then any others that name that lesson.
         of_lesson = [name for name, story in SCENARIOS.items() if story.lesson == idea.lesson]
@@ -32,13 +33,13 @@ def group_stories_by_chapter() -> dict[str, list[Scenario]]:
     return stories_by_chapter
 
 
-def find_next_main_story(card: Scenario) -> str | None:
+def find_next_main_story(card: Story) -> str | None:
     """Return the name of the next main story in the catalogue, or None after the last."""
     names = [story.name for story in chain.from_iterable(group_stories_by_chapter().values())]
     return dict(pairwise(names)).get(card.name)
 
 
-def get_main_story(story: Scenario) -> Scenario:
+def get_main_story(story: Story) -> Story:
     """Return the story of which this story is a variant, or the story itself if it isn't a variant.
 
     The catalogue lists each variant under that *main story*.
@@ -46,12 +47,12 @@ def get_main_story(story: Scenario) -> Scenario:
     return SCENARIOS[story.guide.under] if story.guide and story.guide.under else story
 
 
-def group_variants_by_kind(card: Scenario) -> dict[str, list[Scenario]]:
+def group_variants_by_kind(card: Story) -> dict[str, list[Story]]:
     """Return the variants of the story `card`, grouped by kind.
 
     The kinds are `TWIN` (a contrasting story), `PART_TWO` (a sequel) and `FLAWED` (a run on a flawed queue).
     """
-    variants: dict[str, list[Scenario]] = {}
+    variants: dict[str, list[Story]] = {}
     for name, guide in GUIDES.items():
         if guide.under == card.name:
             variants.setdefault(_choose_variant_heading(guide), []).append(SCENARIOS[name])

@@ -25,6 +25,7 @@ from jobqueue.simulation.animation.moves import Move
 from jobqueue.simulation.captions.model import Subject
 from jobqueue.simulation.saved_runs.free_lab import FREE
 from jobqueue.simulation.scenario import Promises, Scenario, Task
+from jobqueue.simulation.scenarios.story import get_guide
 from webui.board.plan_times import (
     Period,
     QueueRun,
@@ -121,7 +122,7 @@ def plan_stage_layout(stories: Sequence[Animation]) -> StageLayout:
 
 def _collect_story_facts(stories: Sequence[Animation]) -> StoryFacts:
     scenario = stories[0].scenario
-    guide = scenario.guide
+    guide = get_guide(scenario)
     runs = list(chain.from_iterable(map(list_moves_per_queue, stories)))
     moves = [timed.move for timed in chain.from_iterable(runs)]
 
@@ -164,7 +165,7 @@ def _guess_story_topic(scenario: Scenario, tenants: Sequence[str], bands: Sequen
 
 def _plan_job_appearance(facts: StoryFacts) -> _JobsPlan:
     """Return the layout settings that decide how each job is drawn."""
-    guide = facts.scenario.guide
+    guide = get_guide(facts.scenario)
     has_tenants = len(facts.tenants) > 1
     tag: JobTag = ""
     if has_tenants:
@@ -191,7 +192,7 @@ def _list_poison_job_ids(story: Animation) -> list[str]:
 
 def _plan_queue_region(facts: StoryFacts) -> _QueuePlan:
     """Return the layout settings for the queue's rows of ready jobs and its time scales."""
-    guide = facts.scenario.guide
+    guide = get_guide(facts.scenario)
     rows = _plan_ready_job_rows(facts)
     has_band_rows = "band" in rows[0]
     # A mission isn't played from a recipe, and shows no cycle.
@@ -226,7 +227,7 @@ def _plan_worker_region(facts: StoryFacts) -> _WorkersPlan:
     scenario = facts.scenario
     leases_matter = facts.has_move("expire", "renew") or any(habits.mishap for habits in scenario.workers)
     is_token_rejected = any(move["kind"] == "refuse" and "token" in move for move in facts.moves)
-    is_about_leases = scenario.guide is not None and facts.subject is Subject.LEASES
+    is_about_leases = get_guide(scenario) is not None and facts.subject is Subject.LEASES
     return {
         "leases": leases_matter or scenario.name == FREE,
         "tokens": leases_matter or is_token_rejected or is_about_leases,
@@ -259,8 +260,8 @@ def _plan_service_region(facts: StoryFacts) -> _OutsidePlan:
     """
     scenario = facts.scenario
     outages = list_outage_periods(scenario.outages, facts.runs[0])
-    if scenario.guide:
-        name = scenario.guide.outside  # such as "the bank"
+    if guide := get_guide(scenario):
+        name = guide.outside  # such as "the bank"
     elif outages:
         name = "the service"
     else:

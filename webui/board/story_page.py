@@ -26,6 +26,7 @@ from jobqueue.simulation.animation.animation import Animation
 from jobqueue.simulation.animation.beats import Beat
 from jobqueue.simulation.animation.placed_captions import Moment, PlacedGuide, place_guide
 from jobqueue.simulation.animation.stage_state import StageState
+from jobqueue.simulation.scenarios.story import get_guide
 from webui.board.boards import Board
 from webui.board.cards import build_cards
 from webui.board.drawers import TITLES, render_drawer
@@ -122,7 +123,7 @@ def _build_stage_context(view: StoryView, *, is_whole: bool) -> dict[str, object
     moment = Moment(view.position, at)
     guide = place_guide(story)
     cards = guide and build_cards(
-        story.scenario, guide, guess=parse_query_number(request.args.get("guess", ""))
+        story.scenario.name, guide, guess=parse_query_number(request.args.get("guess", ""))
     )
     pins = guide.pins if guide else ()
     sent_up_to = len(story.steps) if guide or is_whole else view.position
@@ -136,6 +137,7 @@ def _build_stage_context(view: StoryView, *, is_whole: bool) -> dict[str, object
         "beat": _pick_one_beat_per_step(story)[view.position - 1] if view.position else None,
         "pin": next((pin for pin in pins if pin.moment == moment), None),  # the caption at this moment
         "cards": cards,
+        "scenario_guide": get_guide(story.scenario),
         "is_answered": guide is not None and moment >= guide.end,
         "is_bare": "bare" in request.args,
         "navigation": _build_navigation(story, guide, moment),

@@ -7,11 +7,11 @@ missions by name. A learner can also open a story or a mission that their path l
 from collections.abc import Callable, Sequence
 
 from exercises.course import IDEAS, CoursePath, Idea
-from jobqueue.simulation import Scenario
 from jobqueue.simulation.missions import Mission
+from jobqueue.simulation.scenarios.story import Story
 
 
-def find_next_story(story: Scenario, path: CoursePath) -> str | None:
+def find_next_story(story: Story, path: CoursePath) -> str | None:
     """Return the name of the path's next story; None after its last."""
     return _find_next_on_path(story.name, story.lesson, path, names_in=lambda idea: idea.stories)
 

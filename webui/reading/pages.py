@@ -17,6 +17,7 @@ from exercises.grader.judging.catalogue import folders, get_exercise_id, load
 from exercises.migration import describe_change, translate_exercise, translate_lesson
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
+from jobqueue.simulation.scenarios.story import Story
 from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.terms import format_glossary_link, mark_glossary_terms
@@ -60,6 +61,8 @@ class LessonRun:
 
 def find_further_reading(scenario: Scenario) -> FurtherReading:
     """Return the names of the lesson and the exercise that go with a scenario."""
+    if not isinstance(scenario, Story):
+        return FurtherReading("", "")
     lesson = scenario.lesson if scenario.lesson in IDEAS else ""
     return FurtherReading(lesson, scenario.exercise if scenario.exercise in _list_task_files() else "")
 

@@ -22,6 +22,7 @@ from jobqueue.simulation.captions.measures import Happening, Millis, Run
 from jobqueue.simulation.captions.model import Caption, Guide
 from jobqueue.simulation.saved_runs.recipe import Recipe
 from jobqueue.simulation.scenarios import find_scenario
+from jobqueue.simulation.scenarios.story import get_guide
 
 _WORKER_MOVE_KINDS = frozenset({"freeze", "wake", "crash", "restart", "expire", "refuse", "empty"})
 """The kinds of move whose caption is mainly about the worker, not the job."""
@@ -82,7 +83,7 @@ def place_guide(story: animation.Animation) -> PlacedGuide | None:
     Return None unless the animation plays an unchanged story. Interventions, another seed and other rules can
     all change a run.
     """
-    if story.scenario.guide is None or not story.is_of_recipe or story.compares_recipes:
+    if get_guide(story.scenario) is None or not story.is_of_recipe or story.compares_recipes:
         return None
     name = story.scenario.name
     original = animation.animation_of(Recipe(name))

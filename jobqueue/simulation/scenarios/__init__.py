@@ -13,7 +13,6 @@ Each file ends with `STORIES`: its stories, in the best order to watch them.
 
 from difflib import get_close_matches
 
-from jobqueue.simulation.scenario import Scenario
 from jobqueue.simulation.scenarios import (
     effects,
     failures,
@@ -24,6 +23,7 @@ from jobqueue.simulation.scenarios import (
     leases,
 )
 from jobqueue.simulation.scenarios.knobs import stops_of
+from jobqueue.simulation.scenarios.story import Story
 
 CHAPTERS = {
     "Leases and tokens": leases.STORIES,
@@ -47,7 +47,7 @@ VARIANTS = _TWINS | {
 """The unlisted scenarios by name: the variants that knobs select, and those used only for comparison."""
 
 
-def find_scenario(name: str) -> Scenario:
+def find_scenario(name: str) -> Story:
     """Return a scenario by its name.
 
     Raises:

@@ -31,9 +31,9 @@ from jobqueue.simulation.captions.model import (
     Subject,
     jobs,
 )
-from jobqueue.simulation.scenario import Habits, Outage, Poke, Scenario, ScenarioOptions, Task
+from jobqueue.simulation.scenario import Habits, Outage, Poke, ScenarioOptions, Task
 from jobqueue.simulation.scenarios.knobs import of_policy
-from jobqueue.simulation.scenarios.story import story
+from jobqueue.simulation.scenarios.story import Story, story
 
 BACKOFF = story(
     "backoff",
@@ -299,7 +299,7 @@ REDRIVE = story(
 )
 
 
-def _copy_with_deadline(scenario: Scenario, at: int) -> Scenario:
+def _copy_with_deadline(scenario: Story, at: int) -> Story:
     tasks = (replace(task, deadline_millis=task.deadline_millis and at - task.at) for task in scenario.tasks)
     return replace(scenario, tasks=tuple(tasks))
 
@@ -563,7 +563,7 @@ NO_JITTER = replace(
 """The jitter story without jitter, which the board plays below it for comparison."""
 
 
-def _copy_with_outage_end(scenario: Scenario, ends_at: int) -> Scenario:
+def _copy_with_outage_end(scenario: Story, ends_at: int) -> Story:
     return replace(scenario, outages=(replace(scenario.outages[0], ends_at=ends_at),))
 
 

@@ -9,19 +9,10 @@ from dataclasses import replace
 
 from jobqueue.scheduling import DeficitRoundRobin, Limits, WeightedBands
 from jobqueue.simulation.captions.measures import Ahead, Between, Count, InLine, On, When, wait
-from jobqueue.simulation.captions.model import (
-    Answer,
-    Caption,
-    Guide,
-    Knob,
-    Option,
-    Stop,
-    Subject,
-    jobs,
-)
-from jobqueue.simulation.scenario import Habits, Scenario, ScenarioOptions, Task
+from jobqueue.simulation.captions.model import Answer, Caption, Guide, Knob, Option, Stop, Subject, jobs
+from jobqueue.simulation.scenario import Habits, ScenarioOptions, Task
 from jobqueue.simulation.scenarios.knobs import of_options, of_task
-from jobqueue.simulation.scenarios.story import story
+from jobqueue.simulation.scenarios.story import Story, story
 
 _LESSON = "priorities_and_fairness"
 _QUICK = (Habits("A", work_millis=1000, poll_millis=500),)
@@ -648,7 +639,7 @@ _LONG_TASKS = (
 _LONG_WORKERS = (Habits("A", lease_millis=60_000, poll_millis=1000),)
 
 
-def _copy_with_film_job_duration(scenario: Scenario, millis: int) -> Scenario:
+def _copy_with_film_job_duration(scenario: Story, millis: int) -> Story:
     """Return a copy of the scenario in which each "film" job takes `millis` to run.
 
     A film job's cost is 1 for each second.

@@ -9,9 +9,9 @@ from dataclasses import replace
 from typing import Any
 
 from jobqueue.simulation.captions.model import Answer, Guide, Knob, Stop
-from jobqueue.simulation.scenario import Scenario
+from jobqueue.simulation.scenarios.story import Story
 
-Turn = Callable[[Scenario, Any], Scenario]
+Turn = Callable[[Story, Any], Story]
 """A function that takes a scenario and a knob's value, and returns the scenario with that value set."""
 
 
@@ -21,7 +21,7 @@ def of_workers(field: str, only: str = "") -> Turn:
     If `only` is given, only the worker with that name is changed.
     """
 
-    def set_worker_field(scenario: Scenario, value: Any) -> Scenario:
+    def set_worker_field(scenario: Story, value: Any) -> Story:
         workers = list(scenario.workers)
         for index, habits in enumerate(workers):
             if not only or habits.name == only:
@@ -34,7 +34,7 @@ def of_workers(field: str, only: str = "") -> Turn:
 def of_task(index: int, field: str) -> Turn:
     """Return a function that takes a scenario and a value, and sets this field of the task at `index`."""
 
-    def set_task_field(scenario: Scenario, value: Any) -> Scenario:
+    def set_task_field(scenario: Story, value: Any) -> Story:
         tasks = list(scenario.tasks)
         tasks[index] = replace(tasks[index], **{field: value})
         return replace(scenario, tasks=tuple(tasks))
@@ -45,7 +45,7 @@ def of_task(index: int, field: str) -> Turn:
 def of_policy(*fields: str) -> Turn:
     """Return a function that takes a scenario and a value, and sets these fields of its retry policy."""
 
-    def set_policy_fields(scenario: Scenario, value: int) -> Scenario:
+    def set_policy_fields(scenario: Story, value: int) -> Story:
         return replace(scenario, policy=replace(scenario.policy, **dict.fromkeys(fields, value)))
 
     return set_policy_fields
@@ -56,7 +56,7 @@ def of_options(field: str, make: Callable[[Any], Any]) -> Turn:
     return lambda scenario, value: replace(scenario, options=replace(scenario.options, **{field: make(value)}))
 
 
-def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenario]:
+def stops_of(story: Story, known: Mapping[str, Story]) -> Iterator[Story]:
     """Yield a variant of a story for each alternative value of its adjustable setting (its knob).
 
     If the story is compared with a scenario in `known`, each variant is followed by a matching variant of that
@@ -83,7 +83,7 @@ def stops_of(story: Scenario, known: Mapping[str, Scenario]) -> Iterator[Scenari
 
 
 def _build_guide_for_story_variant(
-    stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Scenario
+    stop: Stop, answer: Answer, knob: Knob, guide: Guide, variant: Story
 ) -> Guide:
     """Return a story's `Guide` with the captions and the answer for another value of its adjustable setting.
 
@@ -105,7 +105,7 @@ def _build_guide_for_story_variant(
     )
 
 
-def _list_tenant_job_ids(scenario: Scenario, tenant: str) -> tuple[str, ...]:
+def _list_tenant_job_ids(scenario: Story, tenant: str) -> tuple[str, ...]:
     """Return the ids that a tenant's jobs get in a scenario."""
     owners = []
     for task in sorted(scenario.tasks, key=lambda task: task.at):

@@ -1,6 +1,6 @@
-"""Defines `story`, which builds a story's scenario from its workers, its tasks and its guide."""
+"""Defines `Story`, which is a scenario with its place in the course, and `story`, which builds one."""
 
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from jobqueue.retry import RetryPolicy
@@ -9,9 +9,28 @@ from jobqueue.simulation.scenario import Flaw, Scenario
 
 THREE_TRIES = RetryPolicy(max_attempts=3, base_backoff_millis=1000, max_backoff_millis=60_000)
 
-_DEFAULTS = Scenario(
-    name="", title="", question="", story="", watch=(), policy=THREE_TRIES, workers=(), tasks=()
-)
+
+@dataclass(frozen=True, slots=True)
+class Story(Scenario):
+    """A scenario that belongs to the course.
+
+    Args:
+        lesson: the notebook about the same idea.
+        exercise: the exercise about the same idea.
+        guide: its question, captions and answer; None if it only plays beside another story.
+    """
+
+    lesson: str = ""
+    exercise: str = ""
+    guide: Guide | None = field(default=None, repr=False, compare=False)
+
+
+def get_guide(scenario: Scenario) -> Guide | None:
+    """Return a story's guide, or None for any other scenario."""
+    return scenario.guide if isinstance(scenario, Story) else None
+
+
+_DEFAULTS = Story(name="", title="", question="", story="", watch=(), policy=THREE_TRIES, workers=(), tasks=())
 _CORRECT_QUEUE_NOTE = (
     "the correct queue plays the same story next to it, with the same jobs, workers and timing"
 )
@@ -23,11 +42,11 @@ def story(
     *,
     guide: Guide,
     watch: tuple[str, ...] = (),
-    like: Scenario = _DEFAULTS,
+    like: Story = _DEFAULTS,
     flaw: Flaw | None = None,
     **fields: Any,
-) -> Scenario:
-    """Build the scenario for a story, taking its `question` and `story` from the guide's question and setup.
+) -> Story:
+    """Build a story, taking its `question` and `story` from the guide's question and setup.
 
     Args:
         name: its name in URLs and on the command line.
@@ -36,7 +55,7 @@ def story(
         watch: what to look at, one line each.
         like: another story, from which it takes the fields that aren't given.
         flaw: what is wrong with its queue. The correct queue then plays beside it.
-        fields: the other fields of `Scenario`, such as `workers`. The default policy is `THREE_TRIES`.
+        fields: the other fields of `Story`, such as `workers`. The default policy is `THREE_TRIES`.
     """
     if flaw:
         watch = (flaw.breaks, *watch, _CORRECT_QUEUE_NOTE)
