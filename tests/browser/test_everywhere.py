@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from jobqueue.simulation import SCENARIOS
+from exercises.stories import SCENARIOS
 from tests.browser.conftest import ALL_LOOKS, check_access, list_page_templates, served, tinker, visit
 from tests.patience import until
 from tests.stored.samples import SIMULATIONS

@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
-from jobqueue.simulation import SCENARIOS, Habits, MishapKind
-from jobqueue.simulation.missions import MISSIONS
-from jobqueue.simulation.missions.mission import codes_of
-from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.recipe import Recipe
-from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
+from exercises.missions import MISSIONS
+from exercises.missions.mission import codes_of
+from exercises.missions.proofs import proofs
+from exercises.stories import GUIDES, SCENARIOS
+from exercises.stories.saved_runs.free_lab import FREE, FreeLab
+from exercises.stories.saved_runs.recipe import Recipe
+from exercises.stories.saved_runs.rule_settings import RuleSettings
+from jobqueue.simulation import Habits, MishapKind
 from jobqueue.simulation.scenario import Mishap, Outage, Task
-from jobqueue.simulation.scenarios import GUIDES
 from tests.browser.conftest import is_uncovered, tinker, visit
 from tests.stored.samples import SIMULATIONS
-from webui.board.boards import Board
+from webui.stories.boards import Board
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

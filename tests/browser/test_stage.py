@@ -9,17 +9,17 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.animation.animation import animation_of
-from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
-from jobqueue.simulation.captions.measures import On
-from jobqueue.simulation.missions import MISSIONS
-from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
+from exercises.missions import MISSIONS
+from exercises.stories import SCENARIOS
+from exercises.stories.measures import On
+from exercises.stories.saved_runs.recipe import Intervention, Recipe
 from tests.browser.conftest import ALL_LOOKS, check_access, served, tinker, visit
 from tests.cases import one_in
 from tests.patience import until
-from webui.board.boards import Board
-from webui.board.payload import STEPS_PER_BATCH
+from webui.stories.animation.animation import animation_of
+from webui.stories.animation.placed_captions import original_run, placed_guide_of
+from webui.stories.boards import Board
+from webui.stories.payload import STEPS_PER_BATCH
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator

@@ -8,10 +8,10 @@ from unittest.mock import Mock
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from exercises.stories.saved_runs.link import encode
+from exercises.stories.saved_runs.recipe import Recipe
 from jobqueue import JobQueue, ManualClock, RetryPolicy, StoreError
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, UNCHANGED
-from jobqueue.simulation.saved_runs.link import encode
-from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.http.api_calls import Api
 from tests.live.conftest import Live
 from tests.webui.pages import Parsed, words

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from jobqueue.simulation.missions import MISSIONS, Move, Play, played
+from exercises.missions import MISSIONS, Move, Play, played
 
 
 def moves(name: str, texts: Sequence[str]) -> list[Move]:

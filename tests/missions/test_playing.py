@@ -2,10 +2,10 @@
 
 import pytest
 
+from exercises.missions import CHAPTERS, MISSIONS, find_mission
+from exercises.missions.proofs import proofs
+from exercises.missions.words import happened, refusal
 from jobqueue.model import JobStatus
-from jobqueue.simulation.missions import CHAPTERS, MISSIONS, find_mission
-from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.missions.words import happened, refusal
 from tests.missions.playing import moves, play
 
 

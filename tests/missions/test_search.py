@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from jobqueue.simulation.missions import MISSIONS, Play, played
-from jobqueue.simulation.missions.fingerprint import fingerprint
-from jobqueue.simulation.missions.own import FLAWS, own_mission
-from jobqueue.simulation.missions.proofs import NotProvenError, proofs, prove
-from jobqueue.simulation.missions.search import search
+from exercises.missions import MISSIONS, Play, played
+from exercises.missions.fingerprint import fingerprint
+from exercises.missions.own import FLAWS, own_mission
+from exercises.missions.proofs import NotProvenError, proofs, prove
+from exercises.missions.search import search
 from tests.missions.playing import moves
 from tests.stored.samples import SIMULATIONS
 from webui.cli import verify_missions as verifying

@@ -6,11 +6,12 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from exercises.stories import find_scenario
 from jobqueue import EventKind, EventLog, JobQueue, JobStatus, ManualClock, RetryPolicy
 from jobqueue.display.state_diagram import HEIGHT, MISS, VERBS, WIDTH, LifeDiagram, Step, path_of
 from jobqueue.display.state_layout import PLACES
 from jobqueue.display.svg import PALETTE
-from jobqueue.simulation import find_scenario, run
+from jobqueue.simulation import run
 from jobqueue.transitions import TRANSITIONS, Arrow
 from tests.notebooks.conftest import NOTEBOOKS
 

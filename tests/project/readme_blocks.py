@@ -8,14 +8,21 @@ from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from exercises.course import IDEAS, PATHS, PAY_ONCE_FOLLOWS, find_topic_for_exercise, get_part_title, task_words
+from exercises.course import (
+    IDEAS,
+    PATHS,
+    PAY_ONCE_FOLLOWS,
+    find_topic_for_exercise,
+    get_part_title,
+    glossary,
+    task_words,
+)
 from exercises.course.pace import format_path_duration
 from exercises.grader.judging.catalogue import catalogue
 from jobqueue import ManualClock, RetryPolicy, StrictPriority, open_queue
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
 from jobqueue.retry import RetryRule
-from jobqueue.simulation import glossary
 from jobqueue.stores.fast_path import leased
 from jobqueue.stores.postgres.sql import claim
 from jobqueue.transitions import TRANSITIONS

@@ -8,9 +8,9 @@ from pkgutil import resolve_name
 import pytest
 
 import jobqueue.testing
+from exercises.stories import SCENARIOS
 from jobqueue import JobQueue
 from jobqueue.client import QueueClient
-from jobqueue.simulation import SCENARIOS
 from tests.project import reference
 from tests.project.readme_blocks import PAGES
 from tests.recipes.blocks import run_examples
@@ -105,18 +105,18 @@ LIMITS = {
     "a payload in the live pages'": "webui.live.job_details:MAX_SHOWN_PAYLOAD_CHARS",
     "tenants of an API token": "webui.token_files:MAX_TENANTS",
     "tenants listed by name": "webui.api.metrics:MAX_TENANTS",
-    "jobs in a simulation": "jobqueue.simulation.saved_runs.free_lab:MAX_JOBS",
-    "a payload in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_PAYLOAD_CHARS",
-    "your actions in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_INTERVENTIONS",
-    "events in a simulation": "jobqueue.simulation.saved_runs.recipe:MAX_ENTRIES",
-    "a simulation's file": "jobqueue.simulation.saved_runs.link:MAX_FILE_BYTES",
+    "jobs in a simulation": "exercises.stories.saved_runs.free_lab:MAX_JOBS",
+    "a payload in a simulation": "exercises.stories.saved_runs.recipe:MAX_PAYLOAD_CHARS",
+    "your actions in a simulation": "exercises.stories.saved_runs.recipe:MAX_INTERVENTIONS",
+    "events in a simulation": "exercises.stories.saved_runs.recipe:MAX_ENTRIES",
+    "a simulation's file": "exercises.stories.saved_runs.link:MAX_FILE_BYTES",
     "tabs that run free play": "webui.workbench.scenes.plays:MAX_RUNNING_PLAYS",
     "actions in one run": "webui.workbench.scenes.plays:MAX_PRESSES",
     "the size of your file": "exercises.grader.judging.answers:MAX_ANSWER_BYTES",
 }
 FORMATS = {
     "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
-    "a simulation's link": "jobqueue.simulation.saved_runs.link:VERSION",
+    "a simulation's link": "exercises.stories.saved_runs.link:VERSION",
     "grade records": "exercises.grader.classroom.grading.record:VERSION",
 }
 

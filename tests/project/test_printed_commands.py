@@ -194,9 +194,9 @@ SPELLED_OUT = {
     "exercises/cell_starter.py": 1,
     "exercises/grader/classroom/notebook.py": 1,
     "exercises/grader/verify/verdicts_file.py": 1,
-    "jobqueue/simulation/glossary.py": 1,
-    "jobqueue/simulation/missions/proofs.py": 1,
-    "jobqueue/simulation/saved_runs/link.py": 2,
+    "exercises/course/glossary.py": 1,
+    "exercises/missions/proofs.py": 1,
+    "exercises/stories/saved_runs/link.py": 2,
     "webui/cli/pytest_setup.py": 1,
     "webui/jupyter/copies.py": 1,
     # A sentence only mentions the command, as in "the file that `jobkit start` wrote".

@@ -10,9 +10,9 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, invariant, run_state_machine_as_test
 
+from exercises.stories import SCENARIOS
 from jobqueue import UnknownJobError
 from jobqueue.scheduling import DeficitRoundRobin, WeightedBands
-from jobqueue.simulation import SCENARIOS
 from jobqueue.simulation.guarantees.checker import GuaranteeChecker, guarantees_after
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.simulation.scenario import Promises

@@ -9,14 +9,15 @@ from dataclasses import replace
 
 import pytest
 
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.link import decode, encode
+from exercises.stories.saved_runs.playback import Playback
+from exercises.stories.saved_runs.recipe import VERBS, Recipe, advance
 from jobqueue import JobQueue, JobQueueError, ManualClock, RetryPolicy
-from jobqueue.simulation import SCENARIOS, World, run
+from jobqueue.simulation import World, run
 from jobqueue.simulation.flawed import ChecksThenActs
 from jobqueue.simulation.guarantees.checker import MAX_VIOLATIONS
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
-from jobqueue.simulation.saved_runs.link import decode, encode
-from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import VERBS, Recipe, advance
 from tests.cases import one_in
 from tests.simulation.trace import differences, parting
 from tests.simulation.worlds import a_poke, played, poke, whole_state

@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from exercises.stories import SCENARIOS
 from jobqueue import JobStatus
-from jobqueue.simulation import SCENARIOS, World, run
+from jobqueue.simulation import World, run
 from jobqueue.simulation.narration import narrate
 from tests.cases import differences, one_in
 from tests.simulation.trace import trace

@@ -6,15 +6,14 @@ from dataclasses import fields, is_dataclass
 
 import pytest
 
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.animation.animation import animation_of
-from jobqueue.simulation.animation.placed_captions import original_run, place_guide
-from jobqueue.simulation.captions.measures import Millis
-from jobqueue.simulation.captions.model import GROUPS
-from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
-from jobqueue.simulation.scenarios import GUIDES, find_scenario
+from exercises.stories import GUIDES, SCENARIOS, find_scenario
+from exercises.stories.guide import GROUPS
+from exercises.stories.measures import Millis
+from exercises.stories.saved_runs.free_lab import FREE, FreeLab
+from exercises.stories.saved_runs.recipe import Intervention, Recipe
 from tests.simulation.worlds import TOLD
+from webui.stories.animation.animation import animation_of
+from webui.stories.animation.placed_captions import original_run, place_guide
 
 pytestmark = pytest.mark.slow
 

@@ -11,14 +11,14 @@ from time import process_time
 
 import pytest
 
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.saved_runs import link as links
-from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS, BadLinkError, decode, encode, from_file, to_file
-from jobqueue.simulation.saved_runs.parameters import Parameter, Unit
-from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, MAX_INTERVENTIONS, VERBS, Intervention, Recipe
-from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs import link as links
+from exercises.stories.saved_runs.free_lab import FREE, FreeLab
+from exercises.stories.saved_runs.link import MAX_CODE_CHARS, BadLinkError, decode, encode, from_file, to_file
+from exercises.stories.saved_runs.parameters import Parameter, Unit
+from exercises.stories.saved_runs.playback import Playback
+from exercises.stories.saved_runs.recipe import MAX_ENTRIES, MAX_INTERVENTIONS, VERBS, Intervention, Recipe
+from exercises.stories.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from tests.cases import one_in
 from tests.simulation.worlds import FREE_LABS, poke, whole_state
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from exercises.stories import SCENARIOS
 from jobqueue import Limits
-from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, ScenarioOptions, Task, World
+from jobqueue.simulation import Habits, Mishap, MishapKind, ScenarioOptions, Task, World
 from jobqueue.simulation.scenario import Outage
 from jobqueue.simulation.worker import WorkerState
 from tests.simulation.worlds import REST, at, mails, reported, state, world

@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from exercises.stories import SCENARIOS
 from jobqueue import JobStatus, WeightedBands
 from jobqueue.model import band_of
-from jobqueue.simulation import SCENARIOS, World, run
+from jobqueue.simulation import World, run
 from tests.simulation.worlds import played, reported
 
 if TYPE_CHECKING:

@@ -6,13 +6,17 @@ from collections import Counter
 
 import pytest
 
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.recipe import Intervention, Recipe
+from exercises.stories.saved_runs.rule_settings import RuleSettings
 from jobqueue import JobStatus
 from jobqueue.display.notes import Note
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.animation.animation import Animation, animation_of
-from jobqueue.simulation.animation.beats import Beat
-from jobqueue.simulation.animation.moves import KINDS, move_of
-from jobqueue.simulation.animation.stage_state import (
+from tests.cases import one_in
+from tests.simulation.worlds import played
+from webui.stories.animation.animation import Animation, animation_of
+from webui.stories.animation.beats import Beat
+from webui.stories.animation.moves import KINDS, move_of
+from webui.stories.animation.stage_state import (
     CRASHED,
     IDLE,
     READY,
@@ -22,10 +26,6 @@ from jobqueue.simulation.animation.stage_state import (
     ZOMBIE,
     StageState,
 )
-from jobqueue.simulation.saved_runs.recipe import Intervention, Recipe
-from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
-from tests.cases import one_in
-from tests.simulation.worlds import played
 
 pytestmark = pytest.mark.slow
 

@@ -9,11 +9,12 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.link import decode, encode, from_file, to_file
+from exercises.stories.saved_runs.playback import Playback
+from exercises.stories.saved_runs.recipe import MAX_ENTRIES, Recipe
 from jobqueue import JobQueueError
-from jobqueue.simulation import SCENARIOS, World
-from jobqueue.simulation.saved_runs.link import decode, encode, from_file, to_file
-from jobqueue.simulation.saved_runs.playback import Playback
-from jobqueue.simulation.saved_runs.recipe import MAX_ENTRIES, Recipe
+from jobqueue.simulation import World
 from tests.cases import one_in
 from tests.simulation.worlds import keys, played, poke, walk, whole_state
 

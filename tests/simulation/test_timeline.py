@@ -7,13 +7,14 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from exercises.stories import SCENARIOS
 from jobqueue import RetryPolicy
 from jobqueue.display.timelines.lanes import places_of
 from jobqueue.display.timelines.time_axis import Lane, Line, Row, TimeAxis, width_of
 from jobqueue.display.timelines.timeline import Bar, Gap, Mark, Rest, Timeline
 from jobqueue.display.timelines.timeline_svg import TimelinePicture
 from jobqueue.display.timelines.timeline_text import timeline_text
-from jobqueue.simulation import SCENARIOS, Habits, World, run
+from jobqueue.simulation import Habits, World, run
 from tests.simulation.worlds import mails, played, world
 
 pytestmark = pytest.mark.slow

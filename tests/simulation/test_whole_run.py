@@ -6,15 +6,15 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from exercises.stories import GUIDES
+from exercises.stories.measures import Between, When, Which
 from jobqueue.display.timelines.canvas import Canvas
 from jobqueue.display.timelines.labels import labels_of
 from jobqueue.display.timelines.rows import FAILED, LANE, Flag, Lane, Line, Pin, Row, Span, width_of
 from jobqueue.display.timelines.time_axis import WIDTHS, TimeAxis
-from jobqueue.simulation.animation.placed_captions import original_run, placed_guide_of
-from jobqueue.simulation.animation.whole_run import runs_of
-from jobqueue.simulation.captions.measures import Between, When, Which
-from jobqueue.simulation.scenarios import GUIDES
 from tests.simulation.worlds import TOLD
+from webui.stories.animation.placed_captions import original_run, placed_guide_of
+from webui.stories.animation.whole_run import runs_of
 
 pytestmark = pytest.mark.slow
 

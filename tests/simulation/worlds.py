@@ -6,13 +6,13 @@ import random
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
+from exercises.stories import GUIDES, SCENARIOS, VARIANTS
+from exercises.stories.saved_runs.free_lab import FREE, FreeLab
+from exercises.stories.saved_runs.playback import REJECTION_ERRORS, Playback
+from exercises.stories.saved_runs.recipe import Recipe
+from exercises.stories.saved_runs.rule_settings import RuleSettings
 from jobqueue import RetryPolicy
-from jobqueue.simulation import SCENARIOS, Habits, Mishap, MishapKind, Outage, Scenario, Task, World, run
-from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.playback import REJECTION_ERRORS, Playback
-from jobqueue.simulation.saved_runs.recipe import Recipe
-from jobqueue.simulation.saved_runs.rule_settings import RuleSettings
-from jobqueue.simulation.scenarios import GUIDES, VARIANTS
+from jobqueue.simulation import Habits, Mishap, MishapKind, Outage, Scenario, Task, World, run
 
 if TYPE_CHECKING:
     from jobqueue import Event

@@ -11,9 +11,9 @@ from urllib.parse import parse_qs, urlsplit
 
 from jinja2 import StrictUndefined
 
-from jobqueue.simulation.saved_runs.link import encode
-from jobqueue.simulation.saved_runs.recipe import Recipe
-from webui.board.boards import Board
+from exercises.stories.saved_runs.link import encode
+from exercises.stories.saved_runs.recipe import Recipe
+from webui.stories.boards import Board
 
 if TYPE_CHECKING:
     from flask import Flask

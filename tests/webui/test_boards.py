@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.saved_runs.link import MAX_CODE_CHARS
-from jobqueue.simulation.saved_runs.recipe import MAX_INTERVENTIONS, Intervention, Recipe
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.link import MAX_CODE_CHARS
+from exercises.stories.saved_runs.recipe import MAX_INTERVENTIONS, Intervention, Recipe
 from tests.cases import one_in
 from tests.webui.pages import BoardClient, Parsed, words
 from webui import create_app
-from webui.board.boards import Board
+from webui.stories.boards import Board
 
 if TYPE_CHECKING:
     from flask import Flask

@@ -11,24 +11,25 @@ from xml.etree import ElementTree as ET
 import pytest
 
 import jobqueue
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.free_lab import FREE, FreeLab
+from exercises.stories.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
+from exercises.stories.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue.display.charts.bar_chart import BarChart, Row
 from jobqueue.display.units import in_seconds
 from jobqueue.queue.operator_calls import explain_state
-from jobqueue.simulation import SCENARIOS, Habits, World
-from jobqueue.simulation.animation.animation import Animation
-from jobqueue.simulation.animation.beat_texts import in_stage_words
+from jobqueue.simulation import Habits, World
 from jobqueue.simulation.narration import narrate
-from jobqueue.simulation.saved_runs.free_lab import FREE, FreeLab
-from jobqueue.simulation.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
-from jobqueue.simulation.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from tests.cases import one_in
 from tests.simulation.worlds import SETTINGS, played
 from tests.stored.samples import SIMULATIONS
 from tests.webui.pages import BoardClient, Parsed, words
-from webui.board import boards, drawers
-from webui.board.boards import Board
-from webui.board.drawers import TITLES
-from webui.board.forms import BadFormError, format_as_form, parse_rules
+from webui.stories import boards, drawers
+from webui.stories.animation.animation import Animation
+from webui.stories.animation.beat_texts import in_stage_words
+from webui.stories.boards import Board
+from webui.stories.drawers import TITLES
+from webui.stories.forms import BadFormError, format_as_form, parse_rules
 
 if TYPE_CHECKING:
     from flask import Flask

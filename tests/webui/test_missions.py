@@ -12,20 +12,20 @@ from flask import Flask
 from flask.testing import FlaskClient
 
 from exercises.course import IDEAS, list_queue_building_steps
-from jobqueue.simulation.animation.moves import KINDS
-from jobqueue.simulation.glossary import KIT
-from jobqueue.simulation.missions import MISSIONS, find_mission
-from jobqueue.simulation.missions.mission import codes_of
-from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.missions.rules import is_about_tokens, rule_of, rules
-from jobqueue.simulation.missions.staged import staged
-from jobqueue.simulation.saved_runs.link import encode
-from jobqueue.simulation.saved_runs.recipe import Recipe
+from exercises.course.glossary import KIT
+from exercises.missions import MISSIONS, find_mission
+from exercises.missions.mission import codes_of
+from exercises.missions.proofs import proofs
+from exercises.missions.rules import is_about_tokens, rule_of, rules
+from exercises.stories.saved_runs.link import encode
+from exercises.stories.saved_runs.recipe import Recipe
 from tests.missions.playing import moves, play
 from tests.webui.pages import Parsed, check_page, words
 from webui import create_app
 from webui.missions import hints
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
+from webui.missions.staged import staged
+from webui.stories.animation.moves import KINDS
 
 pytestmark = pytest.mark.slow
 

@@ -13,10 +13,10 @@ from urllib.parse import urljoin, urlsplit
 
 import pytest
 
+from exercises.stories import SCENARIOS
+from exercises.stories.saved_runs.link import encode
+from exercises.stories.saved_runs.recipe import Recipe
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.saved_runs.link import encode
-from jobqueue.simulation.saved_runs.recipe import Recipe
 from tests.cases import one_in
 from tests.webui.pages import HTMX, Parsed
 from webui import create_app, server

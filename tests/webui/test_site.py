@@ -17,7 +17,7 @@ from click.testing import CliRunner
 from exercises import OWN_EXERCISES, get_kit_folder
 from exercises.course import IDEAS, OWN_QUEUE, PATHS
 from exercises.grader.judging.catalogue import catalogue
-from jobqueue.simulation import SCENARIOS
+from exercises.stories import SCENARIOS
 from webui.cli import main
 from webui.jupyter.proxy import LESSONS_VARIABLE
 from webui.reading.outputs import LessonFailedError, run_lesson

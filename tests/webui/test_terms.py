@@ -5,7 +5,7 @@ import json
 import pytest
 
 from exercises.course import IDEAS
-from jobqueue.simulation.glossary import TERMS
+from exercises.course.glossary import TERMS
 from tests.webui.lesson_copies import update_copies
 from tests.webui.pages import Parsed
 from webui.jupyter.copies import HASHES_FILE, NOTEBOOKS, copy_lessons

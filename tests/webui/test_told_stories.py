@@ -2,13 +2,12 @@
 
 import pytest
 
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.animation.animation import animation_of
-from jobqueue.simulation.saved_runs.recipe import Recipe
-from jobqueue.simulation.scenarios import GUIDES
+from exercises.stories import GUIDES, SCENARIOS
+from exercises.stories.saved_runs.recipe import Recipe
 from tests.webui.pages import BoardClient, Parsed, words
-from webui.board.drawers import render_drawer
-from webui.board.payload import build_player_payload
+from webui.stories.animation.animation import animation_of
+from webui.stories.drawers import render_drawer
+from webui.stories.payload import build_player_payload
 
 pytestmark = pytest.mark.slow
 

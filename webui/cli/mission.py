@@ -1,6 +1,6 @@
 """`jobkit mission`: plays a mission in the terminal, move by move, and records wins.
 
-The rules are in `jobqueue/simulation/missions/`, and the output is in `mission_lines.py`. A game's only state
+The rules are in `exercises/missions/`, and the output is in `mission_lines.py`. A game's only state
 is its list of moves: `played` replays that each turn, so an undo only drops the last move. `right` means that
 the moves are played against the correct queue, instead of the flawed one.
 """
@@ -13,9 +13,9 @@ import click
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.progress import Progress, record_win
-from jobqueue.simulation.missions import Mission, Move, find_mission, played
-from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.missions.search import search
+from exercises.missions import Mission, Move, find_mission, played
+from exercises.missions.proofs import proofs
+from exercises.missions.search import search
 from webui.cli import mission_lines
 from webui.cli.common import save_progress_or_warn, with_one_line_errors
 from webui.cli.terminal import format_examples, say, show

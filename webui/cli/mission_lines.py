@@ -1,17 +1,17 @@
 """Builds the lines that `jobkit mission` prints.
 
-The sentences about the queue come from `jobqueue/simulation/missions/`; this module only lays them out.
+The sentences about the queue come from `exercises/missions/`; this module only lays them out.
 """
 
 from collections.abc import Iterator
 
 from exercises.course import IDEAS
 from exercises.grader.lines import Line, Tone, wrap_lines
+from exercises.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
+from exercises.missions.proofs import won_words
+from exercises.missions.words import code_of, happened, job_title, job_words, refusal, worker_words
 from jobqueue.display.units import seconds
 from jobqueue.installation import jobkit
-from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, Move, Play, played
-from jobqueue.simulation.missions.proofs import won_words
-from jobqueue.simulation.missions.words import code_of, happened, job_title, job_words, refusal, worker_words
 
 
 def list_missions(wins: dict[str, int]) -> Iterator[Line]:

@@ -6,8 +6,8 @@ The recorded proofs are in `FILE`, from which the game takes the fewest moves of
 import time
 from collections.abc import Callable
 
-from jobqueue.simulation.missions import MISSIONS
-from jobqueue.simulation.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
+from exercises.missions import MISSIONS
+from exercises.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 
 
 def verify_missions(progress: Callable[[str], object], *, write: bool = False) -> list[str]:

@@ -26,7 +26,7 @@ from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_n
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.progress import Outlook, Progress, Standing, build_outlook, record_win
 from exercises.migration import translate_lesson
-from jobqueue.simulation.missions import MISSIONS
+from exercises.missions import MISSIONS
 from webui.failures import render_error_page
 from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, build_jupyter_lesson_url
 from webui.prefix import get_public_root

@@ -7,8 +7,8 @@ missions by name. A learner can also open a story or a mission that their path l
 from collections.abc import Callable, Sequence
 
 from exercises.course import IDEAS, CoursePath, Idea
-from jobqueue.simulation.missions import Mission
-from jobqueue.simulation.scenarios.story import Story
+from exercises.missions import Mission
+from exercises.stories.story import Story
 
 
 def find_next_story(story: Story, path: CoursePath) -> str | None:

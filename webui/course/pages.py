@@ -42,8 +42,8 @@ from exercises.grader.progress import (
     list_passed_work,
     titled,
 )
-from jobqueue.simulation import SCENARIOS
-from jobqueue.simulation.missions import MISSIONS
+from exercises.missions import MISSIONS
+from exercises.stories import SCENARIOS
 from webui.course import learner
 from webui.course.map import (
     BEGUN,

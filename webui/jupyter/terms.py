@@ -8,8 +8,8 @@ import re
 from collections.abc import Callable
 from html import escape
 
+from exercises.course.glossary import TERMS
 from exercises.course.pace import Cell, pair_cells_with_tasks
-from jobqueue.simulation.glossary import TERMS
 
 TermFormatter = Callable[[str, str], str]
 """Takes a term and its spelling in the lesson, and returns the Markdown to put in that place."""

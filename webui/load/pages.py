@@ -10,9 +10,9 @@ from flask import Blueprint, Response, abort, current_app, make_response, render
 
 from jobqueue.display.charts import plot_style
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, settings, verdict_of
-from webui.board.forms import parse_query_number
 from webui.load import drawing
 from webui.load.controls import SLIDERS, SWITCHES, build_run_query, list_differing_controls, parse_load_settings
+from webui.stories.forms import parse_query_number
 
 load = Blueprint("load", __name__)
 

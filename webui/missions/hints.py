@@ -18,10 +18,10 @@ from threading import Lock, Timer
 
 from flask import current_app
 
-from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, played
-from jobqueue.simulation.missions.fingerprint import fingerprint
-from jobqueue.simulation.missions.mission import codes_of, moves_of
-from jobqueue.simulation.missions.proofs import proofs
+from exercises.missions import MISSIONS, Mission, Move, Play, played
+from exercises.missions.fingerprint import fingerprint
+from exercises.missions.mission import codes_of, moves_of
+from exercises.missions.proofs import proofs
 from webui.background import IN_BROWSER, BackgroundCache, capture_module_output
 
 MAX_CACHED_HINTS = 5000
@@ -148,7 +148,7 @@ def search_in_subprocess(mission: Mission, made: tuple[Move, ...]) -> Hint:
 
     Return `GAVE_UP` if the subprocess times out or fails.
     """
-    module = "jobqueue.simulation.missions.hint"
+    module = "exercises.missions.hint"
     arguments = [mission.name, codes_of(made), str(mission.bound), str(SEARCH_SECONDS)]
     try:
         printed = capture_module_output(module, *arguments, seconds=SEARCH_SECONDS + _START_SECONDS)

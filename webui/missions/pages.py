@@ -12,12 +12,10 @@ from markupsafe import Markup
 from werkzeug.wrappers import Response as BaseResponse
 
 from exercises.grader.progress import record_win
-from jobqueue.simulation.missions import CHAPTERS, MISSIONS, Mission, find_mission
-from jobqueue.simulation.missions.mission import as_test, codes_of, moves_of, short_name
-from jobqueue.simulation.missions.proofs import won_words
-from jobqueue.simulation.missions.rules import rule_of
-from jobqueue.simulation.missions.staged import StagedPlay, staged
-from webui.board.forms import parse_query_number
+from exercises.missions import CHAPTERS, MISSIONS, Mission, find_mission
+from exercises.missions.mission import as_test, codes_of, moves_of, short_name
+from exercises.missions.proofs import won_words
+from exercises.missions.rules import rule_of
 from webui.course import learner
 from webui.missions.play_page import (
     build_mission_url,
@@ -25,7 +23,9 @@ from webui.missions.play_page import (
     render_can_still_win_note,
     render_mission_page,
 )
+from webui.missions.staged import StagedPlay, staged
 from webui.reading.prose import highlight_python
+from webui.stories.forms import parse_query_number
 
 missions = Blueprint("missions", __name__)
 

@@ -16,17 +16,17 @@ from typing import NamedTuple
 
 from flask import render_template, url_for
 
+from exercises.missions import MISSIONS, Mission, Move, Play, find_mission
+from exercises.missions.mission import codes_of
+from exercises.missions.proofs import proofs
+from exercises.missions.rules import Line, rule_of
+from exercises.missions.words import Refusal, code_of, job_words, refusal, terms_of, worker_words
 from jobqueue.display.units import seconds
-from jobqueue.simulation.missions import MISSIONS, Mission, Move, Play, find_mission
-from jobqueue.simulation.missions.mission import codes_of
-from jobqueue.simulation.missions.proofs import proofs
-from jobqueue.simulation.missions.rules import Line, rule_of
-from jobqueue.simulation.missions.staged import StagedPlay
-from jobqueue.simulation.missions.words import Refusal, code_of, job_words, refusal, terms_of, worker_words
 from webui.course import learner
 from webui.course.onward import find_next_mission
 from webui.missions.hints import find_hint
 from webui.missions.stage import build_mission_payload
+from webui.missions.staged import StagedPlay
 
 _MAX_RULE_LINE_CHARS = 31  # as many as fit at the full font size
 _KEYWORD = re.compile(r"\b(def|if|else|for|in|not|with|return)\b")

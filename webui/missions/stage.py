@@ -8,10 +8,10 @@ are on offer. `board/plan.py` explains the plan's keys.
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from jobqueue.simulation.missions.rules import Line, is_about_tokens
-from jobqueue.simulation.missions.staged import StagedPlay
-from webui.board.payload import Payload, build_player_payload
-from webui.board.plan import StageLayout, TokenCheck
+from exercises.missions.rules import Line, is_about_tokens
+from webui.missions.staged import StagedPlay
+from webui.stories.payload import Payload, build_player_payload
+from webui.stories.plan import StageLayout, TokenCheck
 
 _SECOND = 1000
 

@@ -15,9 +15,9 @@ from exercises.course import IDEAS, OWN_QUEUE, find_topic_for_exercise
 from exercises.grader import BadExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, get_exercise_id, load
 from exercises.migration import describe_change, translate_exercise, translate_lesson
+from exercises.stories.story import Story
 from jobqueue.installation import jobkit, with_programs
 from jobqueue.simulation import Scenario
-from jobqueue.simulation.scenarios.story import Story
 from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.terms import format_glossary_link, mark_glossary_terms

@@ -14,7 +14,7 @@ from flask import url_for
 from exercises.course import IDEAS, Idea
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.catalogue import folders, get_exercise_id
-from jobqueue.simulation import SCENARIOS
+from exercises.stories import SCENARIOS
 from webui.jupyter.copies import NOTEBOOKS
 from webui.reading.contents import Entry
 from webui.reading.notebook_cleanup import strip_jupyter_only_text

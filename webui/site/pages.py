@@ -32,19 +32,19 @@ from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, get_exercise_id
 from exercises.grader.progress import Progress, Standing, group_exercise_folders, titled
 from exercises.grader.running import missing_feature
-from jobqueue.simulation.missions import MISSIONS
-from jobqueue.simulation.saved_runs.recipe import Recipe
+from exercises.missions import MISSIONS
+from exercises.stories.saved_runs.recipe import Recipe
 from webui.app import create_app
 from webui.background import BackgroundCache
-from webui.board.boards import Board
-from webui.board.drawers import TITLES, render_drawer
-from webui.board.story_page import render_story
 from webui.course.map import can_take, load_exercises, step_address
 from webui.course.pages import render_map
 from webui.front.troubles import SWITCHES, TROUBLES
 from webui.jupyter.lite import MISSING_FEATURES
 from webui.reading.outputs import Outputs
 from webui.site.addresses import ROOT
+from webui.stories.boards import Board
+from webui.stories.drawers import TITLES, render_drawer
+from webui.stories.story_page import render_story
 from webui.workbench.bench import Workbench
 from webui.workbench.editing import NO_FILE, compute_version
 from webui.workbench.tab import BrowserTab

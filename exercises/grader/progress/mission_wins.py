@@ -40,7 +40,7 @@ def record_win(wins: dict[str, int], name: str, moves: int) -> bool:
 
 def build_missions_won_line(wins: Collection[str]) -> Line:
     """Return the report line that says how many missions the learner has won."""
-    from jobqueue.simulation.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
+    from exercises.missions import MISSIONS  # noqa: PLC0415 - a check would wait for all the stories
 
     won = len([name for name in MISSIONS if name in wins])
     begin = "" if won else f"  Begin with: {jobkit()} mission zombie"
