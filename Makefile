@@ -16,7 +16,7 @@ ALL_PLUGINS := -p playwright -p hypothesispytest
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
 
-STYLE_SHEETS := $(wildcard webui/static/*.css) exercises/grader/classroom/formats/page.css webui/own/frame.css $(wildcard webui/jupyter/lab_extensions/*/static/*.css)
+STYLE_SHEETS := $(wildcard webui/static/*.css) exercises/classroom/formats/page.css webui/own/frame.css $(wildcard webui/jupyter/lab_extensions/*/static/*.css)
 CSS_BEAUTIFY := $(BIN)/css-beautify --indent-size 2 --end-with-newline
 
 # Lessons, boards and answers run in hundreds of Pythons: without this each would compile all of it again.

@@ -12,12 +12,14 @@ attempts.py       `grade`, and the copies of passing versions
 explaining.py     `explain`, and its last step, `add_replay`, which also explains a class's answers
 recording.py      `record` and `check_answer`, and the `CheckedAnswer` that they return
 replay_report.py  an explanation as lines of text
+hints.py          what `jobkit hint` prints
 rehearsals.py     whether the learner is in a timed challenge without hints
 originals.py      the answer to part one, or the kit's queue, that part two starts from
 """
 
 from exercises.checking.attempts import Attempt, grade, open_attempt
 from exercises.checking.explaining import Explanation, explain
+from exercises.checking.hints import build_hint_output
 from exercises.checking.originals import (
     Original,
     about_the_copy,
@@ -74,6 +76,7 @@ __all__ = [
     "Watch",
     "about_the_copy",
     "build_answer_code",
+    "build_hint_output",
     "can_replay",
     "check_answer",
     "describe_kit_queue_offer",

@@ -5,6 +5,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
 from exercises.checking.rehearsals import is_in_no_hints_challenge
+from exercises.course.progress.progress_file import Progress, hash_answer
 from exercises.grader.judging.answer_session import Unloadable
 from exercises.grader.judging.answers import (
     MAX_ANSWER_BYTES,
@@ -18,7 +19,6 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.runner import Grading, build_answer_code, decode_answer, run
 from exercises.grader.process.workspace import Host, open_host
-from exercises.grader.progress.progress_file import Progress, hash_answer
 from exercises.replay.comparing import Replay
 from exercises.replay.hints import Finding
 from exercises.syntax import dump_definitions

@@ -5,18 +5,13 @@ from pathlib import Path
 
 from exercises.checking.rehearsals import find_rehearsed_exercise
 from exercises.course import PART_TWO
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import Progress, hash_answer
 from exercises.grader import ExerciseError
 from exercises.grader.judging import runner
-from exercises.grader.judging.answers import (
-    KIT_QUEUE_MARK,
-    AnswerFile,
-)
+from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import (
-    Verdict,
-)
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress, hash_answer
+from exercises.grader.judging.records import Verdict
 from jobqueue.installation import jobkit
 
 

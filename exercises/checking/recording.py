@@ -9,29 +9,19 @@ from exercises.checking.attempts import Attempt, PassingVersion, grade, open_att
 from exercises.checking.explaining import Explanation, explain
 from exercises.checking.rehearsals import is_in_no_hints_challenge, read_epoch_seconds
 from exercises.checking.replay_report import build_explanation_lines, summarize_replay
+from exercises.course.progress import challenge
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import Progress, hash_answer
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import Answer
-from exercises.grader.judging.answers import (
-    KIT_QUEUE_MARK,
-    AnswerFile,
-    can_start_from_kit,
-    is_starter,
-)
+from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile, can_start_from_kit, is_starter
 from exercises.grader.judging.breakpoints import find_first_breakpoint
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import (
-    Result,
-    Verdict,
-)
+from exercises.grader.judging.records import Result, Verdict
 from exercises.grader.judging.stubs import find_last_started_task, has_code_for_task
 from exercises.grader.lines import Line
-from exercises.grader.progress import challenge
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress, hash_answer
 from exercises.grader.reports import report
-from exercises.grader.reports.wording import (
-    list_advice_after_hints,
-)
+from exercises.grader.reports.wording import list_advice_after_hints
 from exercises.syntax import dump_definitions
 from jobqueue.installation import jobkit
 

@@ -2,9 +2,9 @@
 
 import time
 
+from exercises.course.progress import challenge
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id, load_valid_exercises
-from exercises.grader.progress import challenge
-from exercises.grader.progress.progress_file import Progress
 
 
 def find_rehearsed_exercise(progress: Progress) -> Exercise | None:

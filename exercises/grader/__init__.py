@@ -5,21 +5,20 @@ Its front door is `exercises/checking/`. Its parts, in the order in which a `job
     judging/    reads the exercise and the answer, runs the checks, and names the misconception
     process/    the answer's own process, with its limits; channel.py, replies.py and wire.py are the pipe to it
     races/      the race finder: schedules an answer's threads
-    reports/    the result in words, and hints; lines.py has a report's lines
+    reports/    the result in words; lines.py has a report's lines
     debugging/  runs one check with the answer in this process, under a debugger
-    progress/   the learner's progress: progress.json, its export, the challenge clock
     running.py  offers the answer's process to pages and lessons that run a learner's code by themselves
 
 And for teachers and contributors:
 
-    classroom/  `jobkit grade`: a whole class, from the download to the gradebook
     verify/     `jobkit verify` grades the grader; `jobkit new-exercise`
+    classroom/  only what a handed-out notebook imports; `exercises/classroom/` grades a class
 
 The verdict is formed where the answer's code never runs. An answer can print "passed", end its process or
 patch any module it likes: all that reaches the grader are the values that its methods returned. (The crash test
 of a job is the exception: it runs beside the job, and sends its finding.) This guards against accidents and
-lazy tricks. It is no sandbox: unless `classroom` can isolate it, the answer runs with the rights of its user,
-so check only code that you would also run yourself.
+lazy tricks. It is no sandbox: unless `jobkit grade` can isolate it, the answer runs with the rights of its
+user, so check only code that you would also run yourself.
 """
 
 # Nothing else is imported here: the process of every answer starts with this file.

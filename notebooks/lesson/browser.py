@@ -18,8 +18,8 @@ from urllib.parse import urljoin
 
 from exercises import grader
 from exercises.course import COURSE, OWN_QUEUE, CourseStep
+from exercises.course.progress import Progress
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import Progress
 from exercises.grader.running import PAGE, TooSlow, watchdog
 from jobqueue.display.svg import tag
 from lesson.display import Shown, card

@@ -12,11 +12,11 @@ from pathlib import Path
 from typing import Any
 
 from exercises.course import OWN_QUEUE, PART_TWO, READ_AT_THE_END, WHOLE_COURSE, Idea, idea_for_task
+from exercises.course.progress import Outlook, Progress, after_pass
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import find_exercise_notebook, find_lessons_around
 from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id
 from exercises.grader.lines import Line
-from exercises.grader.progress import Outlook, Progress, after_pass
 from exercises.grader.reports import Feedback
 from jobqueue.display.svg import tag
 from jobqueue.installation import with_programs

@@ -15,10 +15,10 @@ from typing import Any, NamedTuple
 from exercises.cell_starter import for_a_cell
 from exercises.checking import about_the_copy
 from exercises.course import OWN_QUEUE, QUEUE_IDS
+from exercises.course.progress import Progress, lesson_before_task
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile, EncodingError, declare_utf8, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise, find
-from exercises.grader.progress import Progress, lesson_before_task
 from exercises.grader.reports import Feedback, as_markdown
 from exercises.grader.running import missing_feature, needs_the_kit
 from exercises.migration import translate_exercise

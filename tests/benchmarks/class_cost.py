@@ -11,10 +11,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 
-from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
-from exercises.grader.classroom.rosters.matching import match_learners
-from exercises.grader.classroom.rosters.roster import read_roster
+from exercises.classroom.downloads.download import read_download
+from exercises.classroom.owners.submissions import sort_download_by_learner
+from exercises.classroom.rosters.matching import match_learners
+from exercises.classroom.rosters.roster import read_roster
 from tests.exercises.classes import EXERCISES, FILES, RIGHT, downloaded
 
 FEW, MANY = 250, 1_000

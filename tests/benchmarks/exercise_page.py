@@ -16,9 +16,9 @@ from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.workers import TICK

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS, PATHS, WHOLE_COURSE
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.browser.conftest import is_uncovered
 from tests.browser.lab import exposed_jupyterlab, lab_in_a_terminal, wait_for_kernel  # noqa: F401 - a fixture
 from tests.patience import PATIENCE, until

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
 from tests.browser.lab import (
     choose_plain_jupyterlab,

@@ -12,7 +12,7 @@ import nbformat
 import pytest
 from playwright.sync_api import expect
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, jupyter, running_lab, wait_for_kernel  # noqa: F401 - fixtures
 from tests.jupyter_servers import TOKEN, ask
 from webui import create_app

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from exercises.course import IDEAS, OWN_QUEUE
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.browser.conftest import ALL_LOOKS, check_access, served
 from tests.browser.lab import running_lab
 from tests.browser.page_steps import own_board

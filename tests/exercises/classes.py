@@ -7,9 +7,9 @@ from functools import cache
 
 from click.testing import CliRunner
 
-from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.grading import worker_pool
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
+from exercises.classroom.downloads.download import read_download
+from exercises.classroom.grading import worker_pool
+from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from tests.small_exercise import EXERCISE
 from webui.cli import main

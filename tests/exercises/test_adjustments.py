@@ -8,15 +8,11 @@ from pathlib import Path
 import pytest
 from openpyxl import load_workbook
 
+from exercises.classroom.grading.record import Grade, Record, Scale
+from exercises.classroom.owners.learners import Learner
+from exercises.classroom.results.adjustments import Adjustment, build_blank_adjustments, read_adjustments
+from exercises.classroom.results.marks import add_marks
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.grading.record import Grade, Record, Scale
-from exercises.grader.classroom.owners.learners import Learner
-from exercises.grader.classroom.results.adjustments import (
-    Adjustment,
-    build_blank_adjustments,
-    read_adjustments,
-)
-from exercises.grader.classroom.results.marks import add_marks
 from tests.exercises.classes import RIGHT, table_in
 from tests.exercises.weeks import (
     ANSWERS,

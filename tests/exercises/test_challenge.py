@@ -9,13 +9,13 @@ import pytest
 from click.testing import CliRunner, Result
 
 from exercises.checking import rehearsals
+from exercises.course.progress import challenge
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Verdict
 from exercises.grader.judging.records import Result as Found
 from exercises.grader.lines import Line
-from exercises.grader.progress import challenge
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import interview
 from tests.exercises.graded_answers import replace_grading
 from webui.cli import main

@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.downloads.file_names import NameReader
-from exercises.grader.classroom.grading import worker_pool
-from exercises.grader.classroom.grading.class_run import NOT_REACHED, ClassRun
-from exercises.grader.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
-from exercises.grader.classroom.grading.worker_pool import WorkerPool
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
+from exercises.classroom.downloads.download import read_download
+from exercises.classroom.downloads.file_names import NameReader
+from exercises.classroom.grading import worker_pool
+from exercises.classroom.grading.class_run import NOT_REACHED, ClassRun
+from exercises.classroom.grading.similarity import SimilarityGroup, SubmittedAnswer, find_similar_answers
+from exercises.classroom.grading.worker_pool import WorkerPool
+from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
 from tests.exercises.classes import RIGHT, list_isolation_options, table_in
 from tests.patience import PATIENCE
@@ -196,7 +196,7 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
     code = (
         # Who runs the tests in the background has Ctrl-C ignored, and so would what they start.
         "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-        "from exercises.grader.classroom.grading import worker_pool\n"
+        "from exercises.classroom.grading import worker_pool\n"
         f"worker_pool.COMMAND = {(*FAKE_COMMAND, f'{folder}-first')!r}\n"
         # The progress bar's first step shows that the first grade has arrived.
         "import click._termui_impl, pathlib\n"

@@ -18,17 +18,18 @@ from click.testing import CliRunner
 from click.testing import Result as Said
 from nbclient import NotebookClient
 
-from exercises.grader.classroom.answer_code.answer_cells import find_newest_answer, read_notebook_answer
-from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.classroom.formats.autograders import format_gradescope_json
-from exercises.grader.classroom.formats.github import format_github_json, format_step_output
-from exercises.grader.classroom.formats.junit import format_junit_xml
-from exercises.grader.classroom.formats.page import page, render_class_page
-from exercises.grader.classroom.formats.table import table
-from exercises.grader.classroom.grading.from_result import build_grade
-from exercises.grader.classroom.grading.record import CheckMark, Course, Grade, Mark, Record
-from exercises.grader.classroom.grading.similarity import SimilarityGroup
-from exercises.grader.classroom.notebook import build_notebook, points
+from exercises.classroom.answer_code.answer_cells import find_newest_answer, read_notebook_answer
+from exercises.classroom.answer_code.cells import BadNotebookError
+from exercises.classroom.formats.autograders import format_gradescope_json
+from exercises.classroom.formats.github import format_github_json, format_step_output
+from exercises.classroom.formats.junit import format_junit_xml
+from exercises.classroom.formats.page import page, render_class_page
+from exercises.classroom.formats.table import table
+from exercises.classroom.grading.from_result import build_grade
+from exercises.classroom.grading.record import CheckMark, Course, Grade, Mark, Record
+from exercises.classroom.grading.similarity import SimilarityGroup
+from exercises.classroom.nbgrader import build_notebook
+from exercises.grader.classroom.notebook import points
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import Exercise, catalogue
 from exercises.grader.judging.copies import dump_normalized_tree

@@ -11,12 +11,12 @@ import pytest
 from click.testing import CliRunner, Result
 
 from exercises import OWN_EXERCISES
+from exercises.checking.hints import build_hint_output
+from exercises.course.progress.exercise_progress import ExerciseProgress
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.misconceptions import Misconception
 from exercises.grader.judging.records import Result as Found
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.reports.hints import build_hint_output
 from tests.exercises.graded_answers import replace_grading
 from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION, with_fail, with_mistake
 from tests.systems import needs_symlinks

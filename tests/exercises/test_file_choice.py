@@ -7,12 +7,12 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.grading.class_run import ClassRun
-from exercises.grader.classroom.grading.record import CheckMark, Grade
-from exercises.grader.classroom.grading.single import grade
-from exercises.grader.classroom.grading.worker_pool import Outcome
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
+from exercises.classroom.downloads.download import read_download
+from exercises.classroom.grading.class_run import ClassRun
+from exercises.classroom.grading.record import CheckMark, Grade
+from exercises.classroom.grading.single import grade
+from exercises.classroom.grading.worker_pool import Outcome
+from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises import grown_queue_stages

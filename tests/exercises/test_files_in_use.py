@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from exercises.checking import save
+from exercises.course.progress import portable
+from exercises.course.progress.progress_file import Progress
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, PREVIOUS_TASK_FILE, AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress import portable
-from exercises.grader.progress.progress_file import Progress
 from exercises.system.files import RETRIES, create_if_missing, read_bytes_with_retry, write_whole
 from tests.exercises.classes import jobkit
 from tests.other_program import FOREVER, MOVING, OPENING, OtherProgram

@@ -6,8 +6,8 @@ from unittest.mock import Mock
 import pytest
 from click.testing import CliRunner
 
+from exercises.course.progress.progress_file import Progress, hash_answer
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.progress_file import Progress, hash_answer
 from webui.cli import main
 
 

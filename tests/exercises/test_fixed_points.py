@@ -5,8 +5,8 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.grading.assigned_tasks import narrow_to_tasks
-from exercises.grader.classroom.grading.record import CheckMark, Grade
+from exercises.classroom.grading.assigned_tasks import narrow_to_tasks
+from exercises.classroom.grading.record import CheckMark, Grade
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
 from exercises.grader.judging.records import Verdict

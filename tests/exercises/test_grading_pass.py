@@ -162,7 +162,7 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         ("your_queue_grows", "exercises/*_coding_round/starter.py", False),
         ("your_queue_grows", "exercises/*_your_own_queue/task.md", False),
         ("your_own_queue", "exercises/*_your_queue_grows/checks.py", False),
-        ("your_queue_grows", "exercises/grader/classroom/autograder.py", False),
+        ("your_queue_grows", "exercises/classroom/autograder.py", False),
     ],
 )
 def test_a_file_of_the_kit_changes_the_version_if_it_can_decide_a_grade(name, file, counts, monkeypatch):

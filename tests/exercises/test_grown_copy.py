@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from exercises.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
+from exercises.course.progress.progress_file import Progress
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task

@@ -5,7 +5,7 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
+from exercises.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import Verdict

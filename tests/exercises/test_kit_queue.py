@@ -8,13 +8,13 @@ import pytest
 from click.testing import CliRunner
 
 from exercises.checking import rehearsals
-from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer
+from exercises.classroom.learner_work.answer_files import AnswerRecognizer
+from exercises.course.progress.ending import describe_passed_work
+from exercises.course.progress.outlook import after_pass
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.ending import describe_passed_work
-from exercises.grader.progress.outlook import after_pass
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises.grown_queue_stages import RENEW
 from tests.webui.exercise_tab import Page, right
 from tests.webui.next_steps import Case

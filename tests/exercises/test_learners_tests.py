@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from exercises.grader.classroom.grading import from_result
+from exercises.classroom.grading import from_result
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.queues_under_test import subjects

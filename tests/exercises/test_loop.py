@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import catalogue
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress
 from tests.children import Child
 from tests.patience import PATIENCE
 from tests.small_exercise import EXERCISE, OWN_ANSWER, SOLUTION

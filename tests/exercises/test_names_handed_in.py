@@ -7,15 +7,15 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from exercises import OWN_EXERCISES
-from exercises.grader.classroom.answer_code.answer_cells import Notebook
-from exercises.grader.classroom.answer_code.trimming import strip_scratch_code
-from exercises.grader.classroom.downloads.download import read_download
-from exercises.grader.classroom.downloads.file_names import NameReader
-from exercises.grader.classroom.grading.record import Record
-from exercises.grader.classroom.grading.single import UNCHANGED_STARTER_NOTE, grade
-from exercises.grader.classroom.grading.statement_bags import count_statements
+from exercises.classroom.answer_code.answer_cells import Notebook
+from exercises.classroom.answer_code.trimming import strip_scratch_code
+from exercises.classroom.downloads.download import read_download
+from exercises.classroom.downloads.file_names import NameReader
+from exercises.classroom.grading.record import Record
+from exercises.classroom.grading.single import UNCHANGED_STARTER_NOTE, grade
+from exercises.classroom.grading.statement_bags import count_statements
+from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.classroom.notebook import points
-from exercises.grader.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.catalogue import EXERCISES as KIT
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises.classes import EXERCISES, downloaded, jobkit, sorted_out, table_in

@@ -6,20 +6,13 @@ from pathlib import PurePosixPath
 
 import pytest
 
-from exercises.grader.classroom.answer_code.answer_cells import (
-    Notebook,
-    find_newest_answer,
-    read_notebook_answer,
-)
-from exercises.grader.classroom.answer_code.cell_choice import choose_answer
-from exercises.grader.classroom.answer_code.cells import BadNotebookError
-from exercises.grader.classroom.answer_code.magics import convert_cell_to_python
-from exercises.grader.classroom.answer_code.other_cells import (
-    extend_with_other_cells,
-    find_misplaced_answer_cell,
-)
-from exercises.grader.classroom.grading.single import grade
-from exercises.grader.classroom.notebook import build_notebook
+from exercises.classroom.answer_code.answer_cells import Notebook, find_newest_answer, read_notebook_answer
+from exercises.classroom.answer_code.cell_choice import choose_answer
+from exercises.classroom.answer_code.cells import BadNotebookError
+from exercises.classroom.answer_code.magics import convert_cell_to_python
+from exercises.classroom.answer_code.other_cells import extend_with_other_cells, find_misplaced_answer_cell
+from exercises.classroom.grading.single import grade
+from exercises.classroom.nbgrader import build_notebook
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.copies import dump_normalized_tree
 from tests.exercises.classes import RIGHT, WRONG, sorted_out

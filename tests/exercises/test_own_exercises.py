@@ -14,14 +14,14 @@ from pathlib import Path
 import pytest
 
 from exercises import OWN_EXERCISES
+from exercises.course.progress.outlook import after_pass
+from exercises.course.progress.progress_file import Progress
 from exercises.grader import UnknownExerciseError
 from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import BadExerciseError, Task, find, load
 from exercises.grader.judging.check import check
 from exercises.grader.judging.toml_keys import LIMITS_KEYS, TASK_KEYS
 from exercises.grader.process.answer_process import Limits
-from exercises.grader.progress.outlook import after_pass
-from exercises.grader.progress.progress_file import Progress
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.script_syntax import FLOAT
 from exercises.harness.scripts import steps_of, take

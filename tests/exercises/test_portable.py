@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.grader.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
-from exercises.grader.progress.portable import MAX_EXERCISES, MergeResult, import_progress
-from exercises.grader.progress.progress_file import VERSION, Progress
+from exercises.course.progress.exercise_progress import MAX_HINT_COUNTS, ExerciseProgress
+from exercises.course.progress.portable import MAX_EXERCISES, MergeResult, import_progress
+from exercises.course.progress.progress_file import VERSION, Progress
 from webui.cli import main
 
 pytestmark = pytest.mark.slow

@@ -5,11 +5,11 @@ from dataclasses import asdict, replace
 
 import pytest
 
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import MAX_ID_CHARS, MAX_VERSION, VERSION, Progress
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import MAX_ID_CHARS, MAX_VERSION, VERSION, Progress
 from tests.small_exercise import EXERCISE
 
 OWN_QUEUE = find("your_own_queue")

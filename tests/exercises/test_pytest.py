@@ -10,8 +10,8 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import catalogue
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises.learners_pytest import run_pytest
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE, OWN_ANSWER, with_mistake

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.classroom.grading.worker_pool import WorkerPool
+from exercises.classroom.grading.worker_pool import WorkerPool
 from tests.exercises.classes import RIGHT, WRONG, jobkit, packed, table_in
 from tests.exercises.weeks import (
     ANSWERS,

@@ -6,8 +6,9 @@ from textwrap import dedent
 
 import pytest
 
-from exercises.grader.classroom.grading.single import grade
-from exercises.grader.classroom.notebook import build_notebook, points
+from exercises.classroom.grading.single import grade
+from exercises.classroom.nbgrader import build_notebook
+from exercises.grader.classroom.notebook import points
 from exercises.grader.judging import catalogue, runner
 from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
 from tests.small_exercise import EXERCISE, SOLUTION

@@ -12,15 +12,15 @@ import openpyxl
 import pytest
 from openpyxl import load_workbook
 
+from exercises.classroom.grading import worker_pool
+from exercises.classroom.learner_work.answer_files import AnswerRecognizer
+from exercises.classroom.rosters.enrolment import flag_unmatched_learners
+from exercises.classroom.rosters.export_shapes import recognize_export
+from exercises.classroom.rosters.matching import match_learners
+from exercises.classroom.rosters.roster import read_roster
+from exercises.classroom.rosters.table_cells import parse_points
+from exercises.classroom.rosters.teams import share_team_submissions
 from exercises.grader import ExerciseError
-from exercises.grader.classroom.grading import worker_pool
-from exercises.grader.classroom.learner_work.answer_files import AnswerRecognizer
-from exercises.grader.classroom.rosters.enrolment import flag_unmatched_learners
-from exercises.grader.classroom.rosters.export_shapes import recognize_export
-from exercises.grader.classroom.rosters.matching import match_learners
-from exercises.grader.classroom.rosters.roster import read_roster
-from exercises.grader.classroom.rosters.table_cells import parse_points
-from exercises.grader.classroom.rosters.teams import share_team_submissions
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import ANSWER, FILES, OTHER, TENANTS, downloaded, jobkit, sorted_out, table_in
 

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.replies import source_line
-from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports.report import format_report_for_verdicts_file
 from tests.exercises.own_queue_stages import STARTER, after_task
 from tests.exercises.sample_answers import changed

@@ -5,7 +5,7 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.cell_starter import for_a_cell
-from exercises.grader.classroom.grading.single import UNCHANGED_STARTER_NOTE
+from exercises.classroom.grading.single import UNCHANGED_STARTER_NOTE
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile, is_starter
 from exercises.grader.judging.catalogue import find

@@ -8,8 +8,8 @@ from pathlib import PurePosixPath
 import pytest
 
 from exercises.checking import check_answer, explaining
-from exercises.grader.classroom.grading.assigned_tasks import narrow_to_tasks
-from exercises.grader.classroom.grading.single import grade
+from exercises.classroom.grading.assigned_tasks import narrow_to_tasks
+from exercises.classroom.grading.single import grade
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from tests.exercises.classes import RIGHT, WRONG

@@ -15,9 +15,9 @@ from unittest.mock import Mock
 import pytest
 from click.testing import CliRunner, Result
 
+from exercises.course.progress.exercise_progress import ExerciseProgress
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import catalogue
-from exercises.grader.progress.exercise_progress import ExerciseProgress
-from exercises.grader.progress.progress_file import Progress
 from tests.cases import one_in
 from tests.children import Child
 from tests.patience import PATIENCE

@@ -9,14 +9,11 @@ from pathlib import Path, PurePosixPath
 import pytest
 from openpyxl import load_workbook
 
-from exercises.grader.classroom.autograder import grade_submission
-from exercises.grader.classroom.formats.page import render_class_page
-from exercises.grader.classroom.grading.assigned_tasks import (
-    narrow_to_tasks,
-    parse_task_numbers,
-)
-from exercises.grader.classroom.grading.record import Course, Record, build_error_grade
-from exercises.grader.classroom.grading.single import grade
+from exercises.classroom.autograder import grade_submission
+from exercises.classroom.formats.page import render_class_page
+from exercises.classroom.grading.assigned_tasks import narrow_to_tasks, parse_task_numbers
+from exercises.classroom.grading.record import Course, Record, build_error_grade
+from exercises.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.exercises import grown_queue_stages
 from tests.exercises.classes import RIGHT, downloaded, jobkit, table_in

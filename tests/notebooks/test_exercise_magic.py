@@ -14,9 +14,9 @@ import pytest
 from nbclient import NotebookClient
 
 from exercises.cell_starter import for_a_cell
+from exercises.course.progress.progress_file import Progress
+from exercises.course.progress.standing import Standing
 from exercises.grader.judging.catalogue import catalogue, find, folders
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
 from exercises.grader.reports import tasks
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NOTEBOOKS, ROOT

@@ -23,7 +23,7 @@ from lesson.puzzles.your_queue_for_real.worker import ROUNDS, Played, build_verd
 from lesson.runner import NotebookSession, run_notebook
 from nbclient import NotebookClient
 
-from exercises.grader.progress.built import count_puzzle_rounds_won
+from exercises.course.progress.built import count_puzzle_rounds_won
 from tests.cases import weekly
 from tests.children import Child
 from tests.notebooks.conftest import FILES, NOTEBOOKS, read

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.notebooks.conftest import prose
 from tests.notebooks.first_lesson import learner  # noqa: F401 - fixtures
 

@@ -18,8 +18,8 @@ from exercises.course.pace import (
     format_optional_minutes,
     format_path_duration,
 )
+from exercises.course.progress.standing import Standing
 from exercises.grader.judging.catalogue import folders, get_exercise_id
-from exercises.grader.progress.standing import Standing
 from tests.notebooks.conftest import FILES, code_cells, prose, read
 
 DECLARATION = Path(exercises.course.__file__).with_name("course.toml")

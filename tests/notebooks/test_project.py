@@ -17,8 +17,8 @@ from lesson.props.your_queue_for_real import project as for_real_project
 from lesson.puzzles.your_queue_for_real import worker as worker_puzzle
 from lesson.runner import NotebookSession
 
-from exercises.grader.progress.built import count_puzzle_rounds_won, digest
-from exercises.grader.progress.progress_file import Progress, hash_answer
+from exercises.course.progress.built import count_puzzle_rounds_won, digest
+from exercises.course.progress.progress_file import Progress, hash_answer
 from tests.notebooks.for_real import CELLS, PART_TWO_FOLDER, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE
 from webui.cli.pytest_setup import write_conftest

@@ -7,7 +7,7 @@ import pytest
 from lesson import magic
 from lesson.progress import load_chosen_options, note_guess, save_chosen_option
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.other_program import FOREVER, OPENING, OtherProgram
 
 PROGRESS = Path("answers/progress.json")

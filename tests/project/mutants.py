@@ -39,11 +39,11 @@ OWN_TESTS = {
     "webui/workbench/guidance.py": DECISIONS,
     "webui/workbench/steps.py": DECISIONS,
     "webui/workbench/banner.py": DECISIONS,
-    "exercises/grader/classroom/learner_work/candidates.py": FILE_CHOICE,
-    "exercises/grader/classroom/learner_work/learner_files.py": FILE_CHOICE,
-    "exercises/grader/classroom/grading/comparison.py": FILE_CHOICE,
-    "exercises/grader/progress/portable.py": PROGRESS,
-    "exercises/grader/progress/progress_file.py": PROGRESS,
+    "exercises/classroom/learner_work/candidates.py": FILE_CHOICE,
+    "exercises/classroom/learner_work/learner_files.py": FILE_CHOICE,
+    "exercises/classroom/grading/comparison.py": FILE_CHOICE,
+    "exercises/course/progress/portable.py": PROGRESS,
+    "exercises/course/progress/progress_file.py": PROGRESS,
 }
 PYTEST_FLAGS = [
     "--disable-plugin-autoload",

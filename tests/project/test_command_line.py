@@ -76,7 +76,7 @@ def test_the_advice_for_an_unknown_command_names_only_commands_that_exist() -> N
 def test_a_command_that_a_message_prints_has_its_flags():
     """`as_argument` stands for an exercise's name with --exercises."""
     advised = set()
-    for file in [*ROOT.glob("webui/**/*.py"), *ROOT.glob("exercises/grader/**/*.py")]:
+    for file in [*ROOT.glob("webui/**/*.py"), *ROOT.glob("exercises/[a-z]*/**/*.py")]:
         source = file.read_text(encoding="utf-8").replace(".as_argument}", "} --exercises")
         source = source.replace("{jobkit()}", "jobkit")
         for command, rest in re.findall(r"jobkit ([a-z-]+) ([^`\"\n,;)]*)", source):

@@ -14,7 +14,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.children import Child
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import one_address  # noqa: F401 - a fixture

@@ -115,9 +115,9 @@ LIMITS = {
     "the size of your file": "exercises.grader.judging.answers:MAX_ANSWER_BYTES",
 }
 FORMATS = {
-    "`progress.json`": "exercises.grader.progress.progress_file:VERSION",
+    "`progress.json`": "exercises.course.progress.progress_file:VERSION",
     "a simulation's link": "exercises.stories.saved_runs.link:VERSION",
-    "grade records": "exercises.grader.classroom.grading.record:VERSION",
+    "grade records": "exercises.classroom.grading.record:VERSION",
 }
 
 

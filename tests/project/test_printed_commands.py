@@ -192,7 +192,7 @@ SPELLED_OUT = {
     "webui/workbench/routes.py": 1,
     # The text goes into a file, or is compared with one.
     "exercises/cell_starter.py": 1,
-    "exercises/grader/classroom/notebook.py": 1,
+    "exercises/classroom/nbgrader.py": 1,
     "exercises/grader/verify/verdicts_file.py": 1,
     "exercises/course/glossary.py": 1,
     "exercises/missions/proofs.py": 1,

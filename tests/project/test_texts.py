@@ -109,7 +109,7 @@ def test_examples_give_what_they_say() -> None:
     found = subprocess.run(listed, cwd=ROOT, capture_output=True, check=True, text=True).stdout.splitlines()
     names = [name.removesuffix(".py").removesuffix("/__init__").replace("/", ".") for name in found]
     if importlib.util.find_spec("IPython") is None:  # the quick tests of each Python do without
-        names.remove("exercises.grader.classroom.notebook")
+        names.remove("exercises.classroom.nbgrader")
     results = {
         name: doctest.testmod(importlib.import_module(name), optionflags=doctest.NORMALIZE_WHITESPACE)
         for name in names

@@ -19,11 +19,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.classroom.grading.record import Record
+from exercises.classroom.grading.record import Record
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.progress_file import Progress
 from exercises.migration import migrate_answers, translate_exercise, translate_text
 from tests.children import Child
 from tests.notebooks.conftest import one_address  # noqa: F401 - a fixture

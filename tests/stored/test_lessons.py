@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.notebooks.conftest import NOTEBOOKS, ROOT
 from tests.stored.samples import KEPT
 from tests.webui.lesson_copies import update_copies

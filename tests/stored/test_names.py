@@ -16,9 +16,9 @@ from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES, migration
 from exercises.course import IDEAS, LESSON_ORDER
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import AnswerFile, is_starter, work_folder
 from exercises.grader.judging.catalogue import EXERCISES, find, folders, get_exercise_id
-from exercises.grader.progress.progress_file import Progress
 from exercises.migration import EXERCISE_NAMES, LESSON_NAMES, migrate_answers, migrate_notebook
 from tests.notebooks.conftest import NOTEBOOKS, ROOT, one_address  # noqa: F401 - a fixture
 from tests.patience import PATIENCE

@@ -10,8 +10,8 @@ from click.testing import CliRunner
 
 import tests.notebooks.conftest  # noqa: F401 - it puts `lesson` on the path
 from exercises.course import OWN_QUEUE, PART_ONE_LESSONS
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.progress_file import Progress
 from webui.cli import main
 
 lesson = import_module("lesson")

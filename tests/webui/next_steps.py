@@ -4,8 +4,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises.course import IDEAS, PART_TWO, PATHS, PAY_ONCE, CourseStep
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
+from exercises.course.progress.progress_file import Progress
+from exercises.course.progress.standing import Standing
 
 STEPS = {
     f"{step.exercise}:{step.task}" if step.task else step.exercise or step.idea.lesson: step

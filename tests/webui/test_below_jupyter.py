@@ -14,7 +14,7 @@ import pytest
 import requests
 from jupyter_server.extension.manager import ExtensionManager
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.children import Child
 from tests.jupyter_servers import TOKEN, ask, running_jupyter, wait_for
 from tests.patience import until

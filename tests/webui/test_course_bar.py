@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from exercises.course import EXERCISE_TITLES, IDEAS, PATHS
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import find, folders, get_exercise_id
-from exercises.grader.progress.progress_file import Progress
 from tests.patience import PATIENCE
 from tests.webui.course_steps import add_teachers_exercise, build_up_to, lesson, note_in_own_queue
 from webui import create_app

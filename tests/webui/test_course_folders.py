@@ -7,8 +7,8 @@ from tempfile import NamedTemporaryFile
 
 import pytest
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import LESSON_PACKAGE
-from exercises.grader.progress.progress_file import Progress
 from exercises.system.files import write_whole
 from tests.exercises.own_queue_stages import STARTER
 from tests.patience import until

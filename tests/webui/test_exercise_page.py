@@ -11,10 +11,10 @@ import pytest
 from click.testing import CliRunner
 
 from exercises import OWN_EXERCISES
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.stubs import find_first_method_to_write
-from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.cases import weekly_except
 from tests.exercises import grown_queue_stages

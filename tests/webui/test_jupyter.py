@@ -19,9 +19,9 @@ from typing import Any
 import pytest
 
 from exercises.course import OWN_QUEUE
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
-from exercises.grader.progress.progress_file import Progress
 from tests.notebooks.conftest import Session
 from tests.webui.lesson_copies import update_copies
 from webui.cli import serve

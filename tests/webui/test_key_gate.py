@@ -5,9 +5,9 @@ from html import unescape
 
 import pytest
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from exercises.grader.progress.progress_file import Progress
 from jobqueue import JobQueue
 from webui.auth import Access
 from webui.jupyter.proxy import LESSONS_VARIABLE

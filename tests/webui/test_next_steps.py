@@ -5,8 +5,8 @@ import re
 import pytest
 
 from exercises.course import IDEAS
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import folders, get_exercise_id
-from exercises.grader.progress.progress_file import Progress
 from tests.webui.pages import Parsed, words
 from webui import create_app
 from webui.reading import pages

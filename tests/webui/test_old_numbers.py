@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from exercises.grader.progress.progress_file import Progress
-from exercises.grader.progress.standing import Standing
+from exercises.course.progress.progress_file import Progress
+from exercises.course.progress.standing import Standing
 from tests.exercises.own_queue_stages import STARTER
 from tests.webui.course_steps import continues_with
 from tests.webui.exercise_tab import Page

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE
+from exercises.course.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
+from exercises.course.progress.outlook import build_outlook
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import catalogue, find
-from exercises.grader.progress.built import DIGESTS, SOLVED_EIGHT, SOLVED_SEVEN, digest
-from exercises.grader.progress.outlook import build_outlook
-from exercises.grader.progress.progress_file import Progress
 from tests.stored.samples import KEPT
 from tests.webui.course_steps import build_up_to, continues_with, jobkit, lesson
 from tests.webui.exercise_tab import Page

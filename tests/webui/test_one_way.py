@@ -8,10 +8,10 @@ import pytest
 
 from exercises.course import IDEAS, OWN_QUEUE, PART_TWO, PATHS
 from exercises.course.pace import estimate_exercise_minutes
+from exercises.course.progress.outlook import after_pass, build_outlook
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import LESSON_PACKAGE, find_relative_work_folder
 from exercises.grader.judging.catalogue import find, folders
-from exercises.grader.progress.outlook import after_pass, build_outlook
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises import own_queue_stages
 from tests.exercises.grown_queue_stages import after_task
 from tests.stored.samples import KEPT

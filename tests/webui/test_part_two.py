@@ -9,12 +9,12 @@ import pytest
 
 import jobqueue
 from exercises.checking import is_original_unfinished, save
+from exercises.course.progress.progress_file import Progress, hash_answer
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, Result, Verdict
-from exercises.grader.progress.progress_file import Progress, hash_answer
 from tests.cases import weekly
 from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words

@@ -6,10 +6,10 @@ import re
 import pytest
 from click.testing import CliRunner
 
+from exercises.course.progress import portable
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import MAX_ANSWER_BYTES
-from exercises.grader.progress import portable
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task, with_a_deque
 from tests.patience import until
 from tests.webui.own_queue_tab import (

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from exercises.grader.progress.progress_file import Progress
+from exercises.course.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task
 from tests.webui.own_queue_tab import EXERCISE, FILE, FINISHED, KEYED, frames_of, with_pay
 from webui.cli import main, watch

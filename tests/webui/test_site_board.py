@@ -8,12 +8,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import answer_session
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.records import CheckResult, How, TaskByTaskResult, Verdict
 from exercises.grader.process import browser_answer, watchdog
 from exercises.grader.process.browser_answer import PAGE, BrowserAnswer
-from exercises.grader.progress.progress_file import Progress
 from tests.exercises import grown_queue_stages
 from tests.exercises.browser_grading import NEEDS_A_TIMER, timer_ticks
 from tests.exercises.own_queue_stages import STARTER, after_task

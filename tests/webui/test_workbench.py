@@ -5,10 +5,10 @@ from threading import Event
 
 import pytest
 
+from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.records import CheckResult, How, RaceRow, Result, RowKind, Verdict
-from exercises.grader.progress.progress_file import Progress
 from exercises.grader.reports import tasks
 from tests.cases import slow
 from tests.exercises.own_queue_stages import after_task, with_a_deque

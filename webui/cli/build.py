@@ -7,9 +7,9 @@ import click
 
 from exercises.checking import describe_kit_queue_offer, is_original_unfinished
 from exercises.course import OWN_QUEUE, PART_TWO
+from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
-from exercises.grader.progress import Progress
 from webui import browser
 from webui.cli.board_link import FIRST_PAGE_SECONDS, board_with, get_editor_path
 from webui.cli.common import (

@@ -24,11 +24,11 @@ from exercises.checking import (
     hash_pay_function,
 )
 from exercises.course import OWN_QUEUE, PART_TWO, PAY_ONCE_NAME, QUEUE_IDS
+from exercises.course.progress import after_pass, lesson_before_task
 from exercises.grader import IN_BROWSER, shorten_exercise_id
 from exercises.grader.judging.answers import AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, format_exercises_option
 from exercises.grader.lines import Line
-from exercises.grader.progress import after_pass, lesson_before_task
 from exercises.grader.reports import (
     Feedback,
     as_markdown,

@@ -17,8 +17,7 @@ from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
-from exercises.grader import ExerciseError, shorten_exercise_id
-from exercises.grader.classroom.api import (
+from exercises.classroom.api import (
     APPEAL,
     GRADEBOOK,
     PLAIN,
@@ -51,6 +50,7 @@ from exercises.grader.classroom.api import (
     share_team_submissions,
     sort_download_by_learner,
 )
+from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import Exercise, find
 from webui.cli import class_report
 from webui.cli.terminal import say, show

@@ -11,8 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import PurePosixPath
 
-from exercises.grader import shorten_exercise_id
-from exercises.grader.classroom.api import (
+from exercises.classroom.api import (
     JOBKITS_FILE,
     Learner,
     Roster,
@@ -21,6 +20,7 @@ from exercises.grader.classroom.api import (
     build_name_sort_key,
     format_assignment_name,
 )
+from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, Tone
 from jobqueue.wording import plural

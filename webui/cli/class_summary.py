@@ -3,8 +3,7 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from exercises.grader import shorten_exercise_id
-from exercises.grader.classroom.api import (
+from exercises.classroom.api import (
     ADJUSTMENTS,
     FEEDBACK,
     KIT,
@@ -17,6 +16,7 @@ from exercises.grader.classroom.api import (
     Record,
     format_points,
 )
+from exercises.grader import shorten_exercise_id
 from exercises.grader.lines import Line
 from jobqueue.wording import plural
 from webui.cli.class_report import MAX_SHOWN_ITEMS, build_item_lines, join_names

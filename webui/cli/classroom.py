@@ -4,7 +4,7 @@ It has three steps. `class_plan.py` finds out who handed in which files, `_grade
 answer, and `_write_results` writes the folder and prints the points. --dry-run ends after the first step.
 
 The printed lines are in `class_report.py` and `class_summary.py`. The grading itself is in
-`exercises/grader/classroom/`.
+`exercises/classroom/`.
 """
 
 import math
@@ -18,8 +18,7 @@ from typing import Any
 
 import click
 
-from exercises.grader import ExerciseError
-from exercises.grader.classroom.api import (
+from exercises.classroom.api import (
     ADJUSTMENTS,
     FEEDBACK,
     FORMATS,
@@ -35,6 +34,7 @@ from exercises.grader.classroom.api import (
     parse_task_numbers,
     write_results,
 )
+from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
 from exercises.grader.running import MAX_SEED, count_usable_processors
 from exercises.system.files import make_private_folder

@@ -12,11 +12,11 @@ import click
 
 from exercises.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
 from exercises.course import COURSE, OWN_QUEUE, PART_TWO, PAY_ONCE_NAME
+from exercises.course.progress import Progress, describe_timer, hash_answer, list_exercise_folders
 from exercises.escaping import escape_and_truncate
 from exercises.grader import IN_BROWSER, ExerciseError
 from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
-from exercises.grader.progress import Progress, describe_timer, hash_answer, list_exercise_folders
 from exercises.migration import describe_change, migrate_answers
 from jobqueue.installation import jobkit
 from webui.cli.terminal import print_to_stderr, say

@@ -11,22 +11,12 @@ from pathlib import Path
 import click
 
 from exercises.checking import is_in_no_hints_challenge
-from exercises.course import (
-    PART_ONE_SKILLS,
-    PATHS,
-    PAY_ONCE,
-    READ_AT_THE_END,
-    WHOLE_COURSE,
-    Idea,
-    task_words,
-)
-from exercises.grader.judging.answers import find_relative_work_folder
-from exercises.grader.judging.catalogue import load_valid_exercises
-from exercises.grader.lines import Line
-from exercises.grader.progress import (
+from exercises.course import PART_ONE_SKILLS, PATHS, PAY_ONCE, READ_AT_THE_END, WHOLE_COURSE, Idea, task_words
+from exercises.course.progress import (
     Outlook,
     Progress,
     build_outlook,
+    build_progress_table,
     built_in_words,
     describe_next_step_for_terminal,
     export_progress,
@@ -39,7 +29,9 @@ from exercises.grader.progress import (
     titled,
     work_shown,
 )
-from exercises.grader.reports import build_progress_table
+from exercises.grader.judging.answers import find_relative_work_folder
+from exercises.grader.judging.catalogue import load_valid_exercises
+from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
 from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
 from webui.cli.own_exercises import own_exercises

@@ -4,14 +4,14 @@ from pathlib import Path
 
 import click
 
-from exercises.grader import ExerciseError
-from exercises.grader.classroom.api import (
+from exercises.classroom.api import (
     format_assignment_name,
     narrow_to_tasks,
     parse_task_numbers,
     write_autograder,
     write_notebook,
 )
+from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import catalogue, find
 from jobqueue.installation import jobkit
 from webui.cli.common import with_one_line_errors

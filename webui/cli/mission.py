@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 import click
 
+from exercises.course.progress import Progress, record_win
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.progress import Progress, record_win
 from exercises.missions import Mission, Move, find_mission, played
 from exercises.missions.proofs import proofs
 from exercises.missions.search import search

@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from exercises.checking import CheckedAnswer, Verdict, save
 from exercises.course import OWN_QUEUE, PAY_ONCE_FOLLOWS, PAY_ONCE_NAME
+from exercises.course.progress import ExerciseProgress
 from exercises.grader.lines import WIDTH, Line, wrap_lines
-from exercises.grader.progress import ExerciseProgress
 from exercises.grader.reports import format_for_terminal, format_hint, read_last_step_text
 from exercises.grader.running import Answer
 from jobqueue.display.markup import excerpt

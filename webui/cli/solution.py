@@ -2,11 +2,11 @@
 
 import click
 
+from exercises.course.progress import ExerciseProgress, Progress
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, wrap_lines
-from exercises.grader.progress import ExerciseProgress, Progress
 from jobqueue.installation import jobkit
 from webui.cli.common import (
     find_named_or_last_exercise,

@@ -20,7 +20,7 @@ from exercises.course import (
     Idea,
     get_part_title,
 )
-from exercises.grader.progress import Progress
+from exercises.course.progress import Progress
 
 _CLOSING_STEPS = {OWN_QUEUE: FREE_PLAY, PART_TWO: FINALE}  # they follow the last task, and no path needs them
 

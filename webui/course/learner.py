@@ -21,10 +21,10 @@ from threading import Lock
 from flask import Response, abort, after_this_request, current_app, g, request, url_for
 
 from exercises.course import COURSE, IDEAS, CoursePath, Idea
+from exercises.course.progress import Outlook, Progress, Standing, build_outlook, record_win
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_notebook
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import Outlook, Progress, Standing, build_outlook, record_win
 from exercises.migration import translate_lesson
 from exercises.missions import MISSIONS
 from webui.failures import render_error_page

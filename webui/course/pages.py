@@ -27,9 +27,7 @@ from exercises.course import (
     get_part_title,
 )
 from exercises.course.pace import format_path_duration
-from exercises.grader import BadExerciseError
-from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import (
+from exercises.course.progress import (
     QUEUE_FEATURES,
     STORY,
     Progress,
@@ -42,6 +40,8 @@ from exercises.grader.progress import (
     list_passed_work,
     titled,
 )
+from exercises.grader import BadExerciseError
+from exercises.grader.judging.catalogue import Exercise
 from exercises.missions import MISSIONS
 from exercises.stories import SCENARIOS
 from webui.course import learner

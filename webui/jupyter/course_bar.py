@@ -8,7 +8,7 @@ from jinja2 import Environment, FileSystemLoader
 from markupsafe import Markup
 
 from exercises.course import IDEAS, OWN_QUEUE, CourseStep
-from exercises.grader.progress import Progress, build_outlook
+from exercises.course.progress import Progress, build_outlook
 from webui.course.bar import build_lesson_bar
 
 _TEMPLATES = Environment(

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from exercises import find_teacher_folder
+from exercises.course.progress import Progress
 from exercises.grader.judging.answers import (
     FOLDER,
     LESSON_COPIES_MARKER,
@@ -23,7 +24,6 @@ from exercises.grader.judging.answers import (
     work_folder_of_lessons,
 )
 from exercises.grader.judging.catalogue import EXERCISES, TEACHER_FOLDER, folders, get_exercise_id
-from exercises.grader.progress import Progress
 from exercises.migration import translate_exercise
 
 _USUAL_FOLDERS = ("", "lessons/", "answers/lessons/", "notebooks/")

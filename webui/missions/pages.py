@@ -11,7 +11,7 @@ from flask import Blueprint, Response, abort, redirect, render_template, request
 from markupsafe import Markup
 from werkzeug.wrappers import Response as BaseResponse
 
-from exercises.grader.progress import record_win
+from exercises.course.progress import record_win
 from exercises.missions import CHAPTERS, MISSIONS, Mission, find_mission
 from exercises.missions.mission import as_test, codes_of, moves_of, short_name
 from exercises.missions.proofs import won_words

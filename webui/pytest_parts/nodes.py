@@ -15,13 +15,13 @@ import pytest
 
 from exercises.checking import CheckedAnswer, CheckResult, Result, Verdict, check_answer
 from exercises.course import OWN_QUEUE, PAY_ONCE_FOLLOWS, PAY_ONCE_NAME
+from exercises.course.progress import format_pay_once_command
 from exercises.escaping import escape_and_truncate
 from exercises.grader import ExerciseError
 from exercises.grader.judging import catalogue
 from exercises.grader.judging.answers import FOLDER, AnswerFile, EncodingError, is_starter, source_of
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
-from exercises.grader.progress import format_pay_once_command
 from exercises.grader.reports import can_debug_failure, describe_failed_requirement
 from webui.cli.terminal import say_lines
 from webui.pytest_parts.debugger import rerun_in_debugger, wants_debugger

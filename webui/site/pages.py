@@ -27,10 +27,10 @@ from exercises.course import (
     Idea,
     get_part_title,
 )
+from exercises.course.progress import Progress, Standing, group_exercise_folders, titled
 from exercises.grader import shorten_exercise_id
 from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS
 from exercises.grader.judging.catalogue import Exercise, catalogue, find, get_exercise_id
-from exercises.grader.progress import Progress, Standing, group_exercise_folders, titled
 from exercises.grader.running import missing_feature
 from exercises.missions import MISSIONS
 from exercises.stories.saved_runs.recipe import Recipe

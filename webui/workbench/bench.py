@@ -16,9 +16,9 @@ from exercises.checking import (
     start_from_kit_queue,
 )
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import Progress
 from webui.cli.pytest_setup import write_conftest
 from webui.workbench.editing import OpenAnswer
 from webui.workbench.guidance import FileState

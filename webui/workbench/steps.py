@@ -8,8 +8,8 @@ from markupsafe import Markup
 
 from exercises.checking import find_first_method_to_write
 from exercises.course import FINALE, FINALE_STORY, FREE_PLAY, OWN_QUEUE, PAY_ONCE, PAY_ONCE_FOLLOWS
+from exercises.course.progress import Progress, after_pass, list_steps_after_exercise
 from exercises.grader.judging.catalogue import Task, find
-from exercises.grader.progress import Progress, after_pass, list_steps_after_exercise
 from exercises.grader.reports import read_runnable_example
 from exercises.grader.running import Answer
 from exercises.system.postgres_server import NEEDS_SERVER

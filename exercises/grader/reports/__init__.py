@@ -7,14 +7,10 @@ wording.py         what is said about that problem, in a terminal, a notebook or
 feedback.py        the record that a notebook gets
 trace.py           the steps of a failed check, and the learner's own line
 interview.py       the interviewer's part, after a pass of coding_round
-hints.py           what `jobkit hint` prints
-progress_table.py  what `jobkit progress` prints
 """
 
 from exercises.grader.reports.feedback import Feedback
-from exercises.grader.reports.hints import build_hint_output, format_hint
 from exercises.grader.reports.interview import build_interview_lines
-from exercises.grader.reports.progress_table import build_progress_table
 from exercises.grader.reports.report import build_exercise_intro, build_replay_report, build_task_done_lines
 from exercises.grader.reports.tasks import (
     as_markdown,
@@ -34,6 +30,7 @@ from exercises.grader.reports.wording import (
     choose_wording,
     describe_check_failure,
     describe_failed_requirement,
+    format_hint,
 )
 
 __all__ = [
@@ -41,9 +38,7 @@ __all__ = [
     "Wording",
     "as_markdown",
     "build_exercise_intro",
-    "build_hint_output",
     "build_interview_lines",
-    "build_progress_table",
     "build_replay_report",
     "build_task_done_lines",
     "can_debug_failure",

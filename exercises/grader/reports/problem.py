@@ -12,7 +12,6 @@ from exercises.grader.judging.catalogue import Exercise, Task
 from exercises.grader.judging.records import CheckResult, How, Result, Verdict
 from exercises.grader.judging.shown_lines import MAX_QUOTED_CODE_CHARS
 from exercises.grader.lines import WIDTH, Line, wrap_lines
-from exercises.grader.reports.hints import format_hint
 from exercises.grader.reports.trace import (
     FAILURE_MARKER,
     OPENING_STEPS,
@@ -26,6 +25,7 @@ from exercises.grader.reports.wording import (
     choose_wording,
     describe_check_failure,
     describe_debugging_if_written,
+    format_hint,
 )
 from jobqueue.display.markup import excerpt
 from jobqueue.wording import truncate

@@ -23,7 +23,7 @@ from exercises.grader.judging.records import (
     Setback,
     Verdict,
 )
-from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program
+from jobqueue.installation import argument, is_for_powershell, jobkit, plain_commands, program, with_programs
 
 MAX_VALUE_CHARS = 160  # in a headline
 MAX_REPAIRED_LINES = 2
@@ -339,3 +339,12 @@ def _has_failed_to_load(check: CheckResult, result: Result) -> bool:
 def _has_failed_while_running(check: CheckResult) -> bool:
     """Return whether a check ran and failed, as opposed to failing because the file can't be loaded."""
     return check.verdict is Verdict.FAIL and bool(check.trace or check.expected)
+
+
+def format_hint(number: int, hints: tuple[str, ...]) -> str:
+    """Format one hint with its number, counted from 1.
+
+    >>> format_hint(2, ("Look.", "Think.", "Compare."))
+    'Hint 2 of 3: Think.'
+    """
+    return f"Hint {number} of {len(hints)}: {with_programs(hints[number - 1])}"

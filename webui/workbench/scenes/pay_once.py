@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from exercises.checking import hash_pay_function
+from exercises.course.progress import ExerciseProgress
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.progress import ExerciseProgress
 from exercises.grader.running import Answer
 from exercises.syntax import UNREADABLE, parse, split_lines
 from jobqueue import JobStatus

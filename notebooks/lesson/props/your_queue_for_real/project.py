@@ -14,9 +14,9 @@ from typing import NamedTuple
 from exercises import get_kit_folder
 from exercises.checking import Original, Verdict
 from exercises.course import PART_TWO
+from exercises.course.progress import DIGESTS, SOLVED_EIGHT, WORKER, count_puzzle_rounds_won, digest
 from exercises.grader.judging.answers import FOLDER, PROJECT, AnswerFile
 from exercises.grader.judging.catalogue import load
-from exercises.grader.progress import DIGESTS, SOLVED_EIGHT, WORKER, count_puzzle_rounds_won, digest
 from exercises.grader.races.api import MADE_CODE
 from exercises.grader.running import run as run_all_checks
 from exercises.system.files import create_if_missing, write_whole

@@ -10,7 +10,7 @@ from itertools import pairwise
 from statistics import median
 from typing import NamedTuple
 
-from exercises.grader.progress import WORKER
+from exercises.course.progress import WORKER
 from lesson.display import Shown
 from lesson.kernel import status_line
 from lesson.props.your_queue_for_real.project import SKIPPED, Project, build_overview_card

@@ -1,4 +1,4 @@
-// Chooses a visitor's next step, as exercises/grader/progress/outlook.py does on a board. One table tests both.
+// Chooses a visitor's next step, as exercises/course/progress/outlook.py does on a board. One table tests both.
 //
 // `course` comes from `Site.serialize_learning_paths`. A path is the whole course or a shortcut. It has its own
 // `lessons`, and the `steps` that this site can offer on it. `after` is the key of a lesson that ends now.
