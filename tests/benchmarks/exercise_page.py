@@ -21,7 +21,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import catalogue, find
 from tests.exercises.own_queue_stages import after_task
 from webui import create_app
-from webui.front.workers import TICK
+from webui.picture.workers import TICK
 
 # By task of part one: a right text, and a slip that a repair proves.
 SLIPS = {

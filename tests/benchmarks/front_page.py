@@ -19,8 +19,8 @@ from http.client import HTTPConnection
 from types import FunctionType, ModuleType
 from urllib.parse import urlencode
 
-from webui.front.workers import TICK
 from webui.front.world import FrontWorld
+from webui.picture.workers import TICK
 
 HEADERS = {"HX-Request": "true", "Accept-Encoding": "gzip", "Content-Type": "application/x-www-form-urlencoded"}
 

@@ -14,8 +14,8 @@ from lesson.props.priorities_and_fairness import film_bands
 from jobqueue import EventLog, IllegalStateError, JobQueue, Limits, ManualClock, StrictPriority, WeightedBands
 from tests.notebooks.conftest import code_cells, prose
 from tests.notebooks.stepping import DURABILITY, FAIRNESS, REPLAYED, learner  # noqa: F401 - a fixture
-from webui.front.workers import TICK
 from webui.own import watch
+from webui.picture.workers import TICK
 from webui.reading.notebook_cleanup import strip_helper_code
 
 LONG_ENOUGH = 600_000

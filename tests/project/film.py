@@ -16,9 +16,9 @@ from tests.exercises import grown_queue_stages
 from tests.exercises.own_queue_stages import after_task
 from webui import create_app
 from webui.front.visitors import Visitors
-from webui.front.workers import TICK
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
+from webui.picture.workers import TICK
 from webui.server import listen, serve_in_background
 
 DOCS = Path(__file__).parents[2] / "docs"

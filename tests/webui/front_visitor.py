@@ -7,8 +7,8 @@ import pytest
 from tests.webui.pages import HTMX, Parsed, words
 from webui.front.replay import Journal
 from webui.front.troubles import QUEUE_FIXES
-from webui.front.workers import TICK
 from webui.front.world import WARM_UP_MILLIS, FrontWorld
+from webui.picture.workers import TICK
 
 UNDER_OPTIONS = ("rate", "cure dead", "cure storm", "cure backlog")
 

@@ -16,8 +16,8 @@ from tests.webui.front_visitor import Visitor
 from tests.webui.pages import HTMX, words
 from webui.front import replay, visitors
 from webui.front.troubles import TROUBLES
-from webui.front.workers import TICK, Fix
 from webui.front.world import FrontWorld
+from webui.picture.workers import TICK, Fix
 
 CAUSES = {
     "crash": "crash A",

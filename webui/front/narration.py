@@ -10,8 +10,8 @@ from jobqueue import EventKind, JobStatus, Lease
 from webui.front.caption import News
 from webui.front.replay import OUTAGE_MILLIS, FixTrial
 from webui.front.troubles import TroubleKey
-from webui.front.workers import WORK_MILLIS_BY_TYPE, Worker
 from webui.front.world import FrontWorld
+from webui.picture.workers import WORK_MILLIS_BY_TYPE, Worker
 
 INVITATIONS: dict[TroubleKey, str] = {
     "crash": "**Start here: press Crash.** What happens to a job if its worker dies?",

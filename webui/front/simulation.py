@@ -25,18 +25,19 @@ from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import Job
 from jobqueue.retry import RetryRule
 from jobqueue.transitions import Changes
-from webui.front.bank import Bank
 from webui.front.caption import Caption, News
 from webui.front.discoveries import Cards, Discoveries
 from webui.front.drawer import Drawer
-from webui.front.options import CHOICES, YOUR_JOBS, JobKind, NewJob, RuleName, Rules
+from webui.front.options import CHOICES, YOUR_JOBS, JobKind, RuleName, Rules
 from webui.front.replay import Journal, Move
 from webui.front.troubles import SWITCHES, TROUBLES, TroubleKey, list_fixes_for
-from webui.front.workers import ENDLESS_LEASE, TICK, Fix, Worker
+from webui.picture.bank import Bank
+from webui.picture.controls import NewJob, UnknownMoveError
+from webui.picture.layout import READY_LINE_JOBS
+from webui.picture.workers import ENDLESS_LEASE, TICK, Fix, Worker
 
 _FINE_JOBS = [("invoice", "fine"), ("mail", "fine"), ("invoice", "fine"), ("photo", "fine")]
 ARRIVALS = [("photo", "broken"), *_FINE_JOBS * 8]  # the producer's repeating types and payloads
-READY_LINE_JOBS = 7  # how many ready jobs fit in the page's main row; backpressure rejects any more
 STAGED_PRIORITY = 10  # of a job that must reach the worker that is about to stop
 ENDLESS_ATTEMPTS = 1_000_000  # how the real queue runs "without dead letters"
 
@@ -47,10 +48,6 @@ _FIXES_BY_SWITCH = {switch.name: fix for fix, switch in SWITCHES.items()}
 MAX_PENDING_JOBS = 200
 MAX_FINISHED_JOBS = 99
 MAX_REDRIVES = 20
-
-
-class UnknownMoveError(ValueError):
-    """No button on the page makes this move."""
 
 
 class SwitchableRules(Lifecycle):

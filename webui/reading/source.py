@@ -12,13 +12,16 @@ from exercises.syntax import parse
 from webui.reading.prose import highlight_python
 
 # The folders below `jobqueue/` whose files are shown; "" is a folder's own top level.
-_SIMULATION = ("", "animation/", "drawing/", "flawed/", "guarantees/", "load/", "saved_runs/")
+_SIMULATION = ("", "flawed/", "guarantees/", "load/")
 _FOLDERS = (
     "",
     "queue/",
     "scheduling/",
     "worker/",
     "client/",
+    "display/",
+    "display/charts/",
+    "display/timelines/",
     *(f"simulation/{folder}" for folder in _SIMULATION),
 )
 

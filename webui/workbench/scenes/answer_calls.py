@@ -26,7 +26,7 @@ from jobqueue import JobStatus, JobView, Lease, ManualClock, RetryPolicy, StaleT
 from jobqueue.arguments import MAX_INTEGER
 from jobqueue.display.markup import excerpt
 from jobqueue.ids import token_of
-from webui.front.options import NewJob
+from webui.picture.controls import NewJob
 from webui.workbench.scenes.payers import Fate
 from webui.workbench.scenes.remote_queue import RemoteQueue, Reply
 

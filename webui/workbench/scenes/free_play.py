@@ -13,7 +13,7 @@ from jobqueue import JobStatus
 from jobqueue.display.markup import excerpt
 from jobqueue.display.units import seconds
 from jobqueue.wording import listed, plural
-from webui.front.options import NewJob
+from webui.picture.controls import NewJob
 from webui.workbench.scenes.answer_calls import Delivery
 from webui.workbench.scenes.part_one import STUCK_AFTER_MILLIS
 from webui.workbench.scenes.paying import AMOUNT, PayingWorker, PayingWorld, format_key

@@ -14,7 +14,7 @@ from exercises.grader.running import Answer, AnswerSession, OutOfTime, Stopped, 
 from jobqueue import JobStatus, ManualClock, RetryPolicy
 from jobqueue.display.units import seconds
 from jobqueue.wording import plural
-from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE, Worker
+from webui.picture.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError, LoggedCall
 from webui.workbench.scenes.remote_queue import LIMITS, AnswerEndedError
 from webui.workbench.scenes.world import LEASE_MILLIS, Caption, Ending, Frame, SceneWorld

@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.running import Answer
 from exercises.syntax import UNREADABLE, parse, split_lines
 from jobqueue import JobStatus
-from webui.front.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
+from webui.picture.workers import PAYS_AFTER, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.given_types import GivenType
 from webui.workbench.scenes.answer_calls import CallError
 from webui.workbench.scenes.part_one import (

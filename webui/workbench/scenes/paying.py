@@ -9,8 +9,8 @@ from typing import Any, Literal, NamedTuple, cast
 
 from jobqueue import JobStatus, Lease, ManualClock
 from jobqueue.display.markup import excerpt
-from webui.front.bank import Bank, BankDownError, Payment
-from webui.front.workers import FAILS_AFTER, PAYS_AFTER, Worker
+from webui.picture.bank import Bank, BankDownError, Payment
+from webui.picture.workers import FAILS_AFTER, PAYS_AFTER, Worker
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
 from webui.workbench.scenes.payers import Fate
 from webui.workbench.scenes.world import Caption, Ending, SceneWorld

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.running import Answer, AnswerSession, Host, remove_tree
 from jobqueue import ManualClock
-from webui.front.workers import TICK
+from webui.picture.workers import TICK
 from webui.workbench.revisions import UNREADABLE_FRAME, Revision
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError
 from webui.workbench.scenes.free_play import PRESSES, FreePlaySimulation

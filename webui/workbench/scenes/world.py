@@ -11,9 +11,9 @@ from typing import NamedTuple, cast
 
 from exercises.checking import SourceLine
 from jobqueue import JobQueue, JobStatus, JobView, ManualClock
-from webui.front.bank import Bank
-from webui.front.options import NewJob
-from webui.front.workers import TICK, Worker, WorkerState
+from webui.picture.bank import Bank
+from webui.picture.controls import NewJob
+from webui.picture.workers import TICK, Worker, WorkerState
 from webui.workbench.scenes.answer_calls import AnswerCalls, CallError, Delivery, LoggedCall
 
 LEASE_MILLIS = 5000

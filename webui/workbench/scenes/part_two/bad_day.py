@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from jobqueue import JobStatus
 from jobqueue.wording import plural
-from webui.front.workers import PAYS_AFTER, TICK
+from webui.picture.workers import PAYS_AFTER, TICK
 from webui.workbench.scenes.part_one import POLICY
 from webui.workbench.scenes.part_two.calls import CYCLE
 from webui.workbench.scenes.part_two.herd import simulate_retry_herd

@@ -7,7 +7,7 @@ from typing import Any
 from exercises.grader.running import AnswerSession
 from exercises.harness.queues.grown_queue import DISK, lacking
 from jobqueue import Lease, ManualClock, RetryPolicy, StaleTokenError
-from webui.front.options import NewJob
+from webui.picture.controls import NewJob
 from webui.workbench.scenes.answer_calls import (
     TOKEN_ERROR,
     AnswerCalls,

@@ -3,8 +3,8 @@
 from typing import Any, NamedTuple
 
 from jobqueue import JobStatus
-from webui.front.picture import Chip
-from webui.front.workers import SHORT_LEASE, TICK, SimulatedWorker
+from webui.picture.layout import Chip
+from webui.picture.workers import SHORT_LEASE, TICK, SimulatedWorker
 from webui.workbench.scenes.answer_calls import Delivery
 from webui.workbench.scenes.part_two.calls import CYCLE
 from webui.workbench.scenes.part_two.world import POWER_CUT_MILLIS, CycleTurn, PartTwoFrame, PictureNotes

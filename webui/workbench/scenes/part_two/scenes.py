@@ -11,7 +11,7 @@ from exercises.harness.queues.herd import HERD, MOST_ALIKE, MOST_IN_A_WINDOW, WI
 from jobqueue import JobStatus
 from jobqueue.display.units import seconds
 from jobqueue.wording import plural
-from webui.front.workers import SHORT_LEASE, TICK, WORK_MILLIS_BY_TYPE
+from webui.picture.workers import SHORT_LEASE, TICK, WORK_MILLIS_BY_TYPE
 from webui.workbench.scenes.part_one import (
     POLICY,
     build_unfinished_caption,

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from exercises.grader.running import Answer
 from jobqueue import JobStatus, Lease, ManualClock
-from webui.front.options import NewJob
-from webui.front.workers import FAILS_AFTER, TICK, Fix, Worker
+from webui.picture.controls import NewJob
+from webui.picture.workers import FAILS_AFTER, TICK, Fix, Worker
 from webui.workbench.scenes.answer_calls import CallError, LoggedCall
 from webui.workbench.scenes.part_two.calls import CYCLE, PartTwoCalls
 from webui.workbench.scenes.part_two.herd import Herd

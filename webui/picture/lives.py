@@ -1,6 +1,6 @@
 """Turns the queue's events into a *life* for each job, which is its history as spans of time.
 
-`templates/front/axis.html` draws one life.
+`templates/picture/axis.html` draws one life.
 
 The gap between two attempts has two parts: the backoff, which doubles, and the wait for a free worker, which
 doesn't. The queue's `history` can't tell them apart.

@@ -12,7 +12,7 @@ from enum import StrEnum, auto
 from typing import Literal
 
 from jobqueue import JobQueue, JobQueueError, Lease, ManualClock, StaleTokenError, UnknownJobError
-from webui.front.bank import Bank, BankDownError
+from webui.picture.bank import Bank, BankDownError
 
 # All times are milliseconds on the world's own clock. A worker compares its progress with some of them by `==`,
 # so those must be multiples of `TICK`.
