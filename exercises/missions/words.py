@@ -1,4 +1,4 @@
-"""Texts about a mission in play, for the terminal (`webui/cli/mission.py`) and the mission's page.
+"""Texts about a mission in play, for the terminal (`webui/cli/learn/mission.py`) and the mission's page.
 
 happened                  what a move did
 job_words, worker_words   the state of a job and of a worker

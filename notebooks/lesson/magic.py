@@ -156,7 +156,7 @@ def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str,
     pay_once = None
     # In a browser, `browser.render_report_footer` says where that step runs.
     if chosen.id == OWN_QUEUE and feedback.task_done and progress.is_pay_once_due() and not IN_BROWSER:
-        from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - the HTTP client is slow to load
+        from webui.cli.learn.board_link import pay_once_line  # noqa: PLC0415 - the HTTP client is slow to load
 
         pay_once = pay_once_line(chosen, answer)
     return FailedCheck(

@@ -27,8 +27,8 @@ from webui.token_files import format_token_table, read_tokens
 def run(tmp_path, monkeypatch):
     """Return a function that runs a command in an empty folder, and stops it as soon as it has started."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
-    monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
+    monkeypatch.setattr("webui.cli.queue.worker._run_worker", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.queue.worker.call_on_stop_signals", lambda _: None)
     monkeypatch.setattr(
         "webui.cli.serve.serve_board",
         lambda *_, **__: nullcontext(BoardLinks("http://board/", "http://board/")),

@@ -209,7 +209,7 @@ def passing_coding_round(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
             wait()
             yield Line(model_answer)
 
-    monkeypatch.setattr("webui.cli.check.build_interview_lines", two_answers)
+    monkeypatch.setattr("webui.cli.learn.check.build_interview_lines", two_answers)
     jobkit("start", "coding_round")
     answer(MINE)
 
@@ -239,7 +239,7 @@ def test_the_best_score_in_time_is_kept_and_not_the_latest() -> None:
 def test_in_a_terminal_a_model_answer_waits_for_enter(monkeypatch: pytest.MonkeyPatch) -> None:
     """One Enter shows one answer. The end of the input skips the others, and the pass stands."""
     assert "The second answer." in jobkit("check").output
-    monkeypatch.setattr("webui.cli.check._is_terminal", lambda: True)
+    monkeypatch.setattr("webui.cli.learn.check._is_terminal", lambda: True)
     done = CliRunner().invoke(JOBKIT, ["check", "coding_round"], input="\n")
     assert done.exit_code == 0
     assert "The first answer." in done.output

@@ -24,7 +24,7 @@ from tests.exercises.classes import RIGHT, list_isolation_options, table_in
 from tests.patience import PATIENCE
 from tests.small_exercise import EXERCISE, OWN_ANSWER
 from tests.systems import needs_symlinks
-from webui.cli.classroom import grade
+from webui.cli.teach.grade import grade
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
@@ -201,7 +201,7 @@ def test_the_command_ends_at_ctrl_c_with_a_summary(folder: Path) -> None:
         # The progress bar's first step shows that the first grade has arrived.
         "import click._termui_impl, pathlib\n"
         f"click._termui_impl.ProgressBar.update = lambda *_: pathlib.Path({f'{folder}-first'!r}).touch()\n"
-        "from webui.cli.classroom import grade\n"
+        "from webui.cli.teach.grade import grade\n"
         f"grade([{str(folder)!r}, '--jobs', '2', '--no-isolation'])\n"
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONUTF8": "1"}

@@ -36,7 +36,7 @@ from exercises.grader.judging.copies import dump_normalized_tree
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.patience import PATIENCE
 from tests.small_exercise import EXERCISE, OWN_ANSWER
-from webui.cli.handouts import notebook as command
+from webui.cli.teach.handouts import notebook as command
 
 pytestmark = pytest.mark.slow
 

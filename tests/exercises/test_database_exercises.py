@@ -17,7 +17,7 @@ from exercises.harness.interleaving import WAITS, Interleaving
 from exercises.system import postgres_server
 from tests.cases import one_in, weekly
 from tests.exercises.graded_answers import named, need_server_for, report_text
-from webui.cli.verify import verify_
+from webui.cli.teach.verify import verify_
 
 pytestmark = pytest.mark.slow
 

@@ -20,8 +20,8 @@ from exercises.grader.verify.grading_pool import AnswerSource, detect_failing_an
 from exercises.grader.verify.verify import Tell
 from exercises.harness.queues import whole_queue_races
 from tests.small_exercise import EXERCISE, SOLUTION
-from webui.cli import verify as verify_command
-from webui.cli.verify import verify_
+from webui.cli.teach import verify as verify_command
+from webui.cli.teach.verify import verify_
 
 
 @pytest.fixture(autouse=True)

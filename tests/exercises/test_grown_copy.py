@@ -15,7 +15,7 @@ from exercises.grader.judging.catalogue import find
 from tests.exercises import own_queue_stages
 from tests.exercises.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
-from webui.cli import build
+from webui.cli.learn import build
 from webui.jupyter.exercise_notebooks import build_exercise_notebook
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("known_passes")]

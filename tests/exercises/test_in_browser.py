@@ -174,7 +174,7 @@ def test_a_teachers_checks_are_published_only_on_request(tmp_path, monkeypatch, 
     monkeypatch.setattr(lite, "_install_build_tools", lambda *_: "python")
     monkeypatch.setattr(lite, "_download_pyodide", lambda *_: tmp_path)
     monkeypatch.setattr(lite, "write_pyodide_and_wheels", write_only_the_kit)
-    monkeypatch.setattr("webui.cli.site.interrupt_on_stop_signals", lambda: None)
+    monkeypatch.setattr("webui.cli.teach.site.interrupt_on_stop_signals", lambda: None)
     CliRunner().invoke(main, ["site", str(tmp_path / "public"), "--lite", *flags])
 
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:

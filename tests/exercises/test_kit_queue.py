@@ -18,7 +18,8 @@ from exercises.grader.judging.catalogue import find
 from tests.exercises.grown_queue_stages import RENEW
 from tests.webui.exercise_tab import Page, right
 from tests.webui.next_steps import Case
-from webui.cli import build, main
+from webui.cli import main
+from webui.cli.learn import build
 
 pytestmark = pytest.mark.slow
 

@@ -22,9 +22,9 @@ from tests.cases import one_in
 from tests.children import Child
 from tests.patience import PATIENCE
 from tests.small_exercise import EXERCISE, OWN_ANSWER
-from webui.cli import file_changes as watching
 from webui.cli import main
-from webui.cli import watch as watch_command
+from webui.cli.learn import file_changes as watching
+from webui.cli.learn import watch as watch_command
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
@@ -142,7 +142,7 @@ def test_when_all_is_right_the_next_exercise_begins(
     looked: list[str] = []
     goals = iter([following.id, None])
     monkeypatch.setattr(Progress, "next_open_id", lambda *_: next(goals))
-    monkeypatch.setattr("webui.cli.watch.find", lambda _: following)
+    monkeypatch.setattr("webui.cli.learn.watch.find", lambda _: following)
 
     def scene(path: Path) -> Iterator[None]:
         looked.append(path.name)

@@ -14,8 +14,8 @@ from exercises.missions.proofs import NotProvenError, proofs, prove
 from exercises.missions.search import search
 from tests.missions.playing import moves
 from tests.stored.samples import SIMULATIONS
-from webui.cli import verify_missions as verifying
-from webui.cli.verify import verify_
+from webui.cli.teach import verify_missions as verifying
+from webui.cli.teach.verify import verify_
 
 _MOST_WITHOUT_MERGING = 4
 

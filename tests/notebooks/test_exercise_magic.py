@@ -193,7 +193,7 @@ def test_a_passed_task_of_the_own_queue_links_to_the_next_lesson(lessons, in_the
 
 @pytest.mark.slow
 def test_a_passed_task_3_links_to_pay_once_and_then_to_the_next_lesson(lessons, in_the_lab, monkeypatch):
-    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "/board")
+    monkeypatch.setattr("webui.cli.learn.board_link.board_with", lambda *_: "/board")
     Progress(
         lessons.parent / "progress.json", course=Standing(finished=["leases_and_expiry", "zombies_and_fencing"])
     ).write()

@@ -21,7 +21,7 @@ from exercises.course.progress.built import count_puzzle_rounds_won, digest
 from exercises.course.progress.progress_file import Progress, hash_answer
 from tests.notebooks.for_real import CELLS, PART_TWO_FOLDER, QUEUE, SOLUTION, STARTER, answer, answers, edited  # noqa: F401
 from tests.patience import PATIENCE
-from webui.cli.pytest_setup import write_conftest
+from webui.cli.learn.pytest_setup import write_conftest
 
 BETTER = SOLUTION + "# better\n"
 

@@ -26,7 +26,7 @@ from tests.worker.boards import own_data, said_at_start
 from webui.auth import Role
 from webui.cli import main
 from webui.cli.jobkit import _UNKNOWN_COMMAND_ADVICE, GROUPS
-from webui.cli.worker_log import WorkerLog
+from webui.cli.queue.worker_log import WorkerLog
 from webui.token_files import format_token_table, read_tokens
 
 ROOT = Path(__file__).parents[2]

@@ -31,7 +31,7 @@ from tests.patience import PATIENCE, until
 from tests.stored.samples import KEPT
 from webui import create_app
 from webui.cli import main
-from webui.cli.serve import _copy_lessons
+from webui.cli.learn.lab import _copy_lessons
 from webui.workbench.editing import OpenAnswer
 
 from lesson.props.your_queue_for_real.project import read_project_template_files  # isort: skip - tests.notebooks.conftest puts it on the path

@@ -24,7 +24,7 @@ from tests.notebooks.conftest import NOTEBOOKS, ROOT, one_address  # noqa: F401 
 from tests.patience import PATIENCE
 from tests.stored.samples import KEPT
 from webui.cli import main
-from webui.cli.pytest_setup import CONFTEST
+from webui.cli.learn.pytest_setup import CONFTEST
 
 from lesson import Project  # isort: skip - tests.notebooks.conftest puts it on the path
 

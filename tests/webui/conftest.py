@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 @pytest.fixture(autouse=True)
 def patient_reports(monkeypatch: pytest.MonkeyPatch) -> None:
     """A report waits only a second for a running board, whose first page takes longer on a busy machine."""
-    monkeypatch.setattr("webui.cli.board_link._FETCH_TIMEOUT_SECONDS", 60)
+    monkeypatch.setattr("webui.cli.learn.board_link._FETCH_TIMEOUT_SECONDS", 60)
 
 
 @pytest.fixture(scope="module", autouse=True)

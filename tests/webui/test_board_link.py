@@ -18,7 +18,7 @@ from tests.browser.page_steps import own_board
 from tests.children import Child
 from tests.worker.boards import own_data, said_at_start
 from webui import create_app, running_boards
-from webui.cli import board_link
+from webui.cli.learn import board_link
 from webui.running_boards import noted, noted_addresses, with_key
 from webui.server import listen, serve_in_background
 

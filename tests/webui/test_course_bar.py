@@ -37,7 +37,7 @@ def in_the_lab(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     monkeypatch.setattr("lesson.progress.folder", Path)
     monkeypatch.setattr("lesson.progress.IS_SOLVED", {})
-    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
+    monkeypatch.setattr("webui.cli.learn.board_link.board_with", lambda *_: "BOARD")
 
 
 def lesson_bar(name):

@@ -16,7 +16,7 @@ from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Verdict
 from tests.children import Child
 from webui import cli, create_app
-from webui.cli.board_link import format_failure_link
+from webui.cli.learn.board_link import format_failure_link
 from webui.server import listen, serve_in_background
 
 if TYPE_CHECKING:

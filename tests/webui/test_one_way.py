@@ -129,10 +129,10 @@ def test_the_lesson_on_zombies_in_a_notebook_leads_to_pay_once_only_with_a_board
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
     build_up_to(3)
     finish(own, "start_here", "life_of_a_job", "leases_and_expiry")
-    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: None)
+    monkeypatch.setattr("webui.cli.learn.board_link.board_with", lambda *_: None)
     assert "Pay once" not in lesson.finish("zombies_and_fencing").html
 
-    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
+    monkeypatch.setattr("webui.cli.learn.board_link.board_with", lambda *_: "BOARD")
     assert re.search(
         r'href="BOARD/build\?task=pay".*Open “Pay once” →', lesson.finish("zombies_and_fencing").html
     )
@@ -168,7 +168,7 @@ def test_a_task_opens_a_lesson_where_the_learner_finished_the_last_one(own, tmp_
 
 def test_a_notebooks_button_opens_part_two_on_the_board(monkeypatch):
     monkeypatch.setattr("lesson.progress.has_reader", lambda: True)
-    monkeypatch.setattr("webui.cli.board_link.board_with", lambda *_: "BOARD")
+    monkeypatch.setattr("webui.cli.learn.board_link.board_with", lambda *_: "BOARD")
     build_up_to(8)
     assert 'href="BOARD/build?exercise=your_queue_grows&amp;task=1"' in lesson.finish("heartbeats").html
 

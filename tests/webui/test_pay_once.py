@@ -25,7 +25,8 @@ from tests.webui.own_queue_tab import (
 )
 from tests.webui.pages import words
 from webui import create_app
-from webui.cli import board_link, main
+from webui.cli import main
+from webui.cli.learn import board_link
 from webui.workbench.bench import Workbench
 from webui.workbench.scenes.pay_once import STUB, get_pay_function_end_line
 from webui.workbench.scenes.picture import build_scene_context

@@ -9,7 +9,8 @@ from click.testing import CliRunner
 from exercises.course.progress.progress_file import Progress
 from tests.exercises.own_queue_stages import after_task
 from tests.webui.own_queue_tab import EXERCISE, FILE, FINISHED, KEYED, frames_of, with_pay
-from webui.cli import main, watch
+from webui.cli import main
+from webui.cli.learn import watch
 from webui.workbench.scenes.pay_once import STUB
 
 pytestmark = pytest.mark.slow

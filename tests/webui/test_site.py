@@ -37,7 +37,7 @@ NO_OUTPUTS = {idea.lesson: {} for idea in IDEAS.values()}
 @pytest.fixture
 def jobkit_site(monkeypatch):
     """Return a function that runs the command, for a site of one page."""
-    monkeypatch.setattr("webui.cli.site.interrupt_on_stop_signals", lambda: None)
+    monkeypatch.setattr("webui.cli.teach.site.interrupt_on_stop_signals", lambda: None)
     monkeypatch.setattr(build, "read_cached_outputs", lambda _: {})
     monkeypatch.setattr(build, "create_static_board", lambda *_: None)
     monkeypatch.setattr(SiteWriter, "copy_static_files", lambda _: None)

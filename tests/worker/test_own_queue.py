@@ -42,8 +42,8 @@ def run(tmp_path, monkeypatch):
     (tmp_path / "shop_broken.py").write_text("1 / 0")
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
-    monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
-    monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
+    monkeypatch.setattr("webui.cli.queue.worker._run_worker", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.queue.worker.call_on_stop_signals", lambda _: None)
     yield lambda line, **env: CliRunner().invoke(main, line.split(), env=env)
     if "shop" in sys.modules:
         sys.modules["shop"].queue.close()

@@ -20,8 +20,8 @@ from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, untimed
 from webui import wsgi
 from webui.auth import Role
-from webui.cli.untaken_types import UntakenTypeMonitor
-from webui.cli.worker_log import WorkerLog
+from webui.cli.queue.untaken_types import UntakenTypeMonitor
+from webui.cli.queue.worker_log import WorkerLog
 from webui.token_files import format_token_table
 
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no fork")
@@ -268,7 +268,7 @@ def test_the_log_never_suggests_to_swap_a_real_type_and_a_demo_type(clock, capsy
 @pytest.mark.parametrize("is_over_http", [False, True])
 def test_the_log_names_a_failing_type_only_after_a_minute_without_attempts(capsys, monkeypatch, is_over_http):
     clock = ManualClock()
-    monkeypatch.setattr("webui.cli.untaken_types.SystemClock", lambda: clock)
+    monkeypatch.setattr("webui.cli.queue.untaken_types.SystemClock", lambda: clock)
     queue = JobQueue(clock, RetryPolicy(5, 0, 0))
     source = SimpleNamespace(list_jobs=queue.list_jobs) if is_over_http else queue
     untaken = UntakenTypeMonitor(source, ["mail"], WorkerLog("w", queue))
@@ -293,5 +293,7 @@ def test_the_log_says_an_outage_once_and_its_end(capsys):
 
 
 def test_a_worker_starts_without_the_simulation_and_flask():
-    code = "import sys, webui.cli.worker; sys.exit(bool({'jobqueue.simulation', 'flask'} & {*sys.modules}))"
+    code = (
+        "import sys, webui.cli.queue.worker; sys.exit(bool({'jobqueue.simulation', 'flask'} & {*sys.modules}))"
+    )
     assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0

@@ -23,8 +23,8 @@ def url(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.setenv("JOBKIT_DB", url)
-    monkeypatch.setattr("webui.cli.worker._run_worker", lambda *_: 0)
-    monkeypatch.setattr("webui.cli.worker.call_on_stop_signals", lambda _: None)
+    monkeypatch.setattr("webui.cli.queue.worker._run_worker", lambda *_: 0)
+    monkeypatch.setattr("webui.cli.queue.worker.call_on_stop_signals", lambda _: None)
     yield url
     sys.modules.pop("old", None)
 

@@ -9,8 +9,8 @@ import pytest
 
 from jobqueue import Worker
 from tests.worker.boards import ends_with, says, worker_process
-from webui.cli import worker_stop
-from webui.cli.worker_stop import StopSignalHandler
+from webui.cli.queue import worker_stop
+from webui.cli.queue.worker_stop import StopSignalHandler
 
 CTRL_C, TERM = signal.SIGINT, signal.SIGTERM
 POSIX = pytest.mark.skipif(os.name == "nt", reason="on Windows a signal ends a process at once")

@@ -14,7 +14,7 @@ from jobqueue import JobQueue, RetryPolicy, SystemClock, Worker, open_queue
 from tests.children import Child, in_a_child
 from tests.patience import PATIENCE, until
 from tests.worker.boards import COMMAND, ROOT, says, worker_process
-from webui.cli import backlog as backlogs
+from webui.cli.queue import backlog as backlogs
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="Windows has no such signals and pipes")
 

@@ -25,36 +25,42 @@ class Subcommand(NamedTuple):
 # All commands, grouped as in `jobkit --help`. To add a command, add its row here and run `make docs`.
 GROUPS = {
     "Learn": {
-        "lab": Subcommand("serve", "lab", "Begin here: open the board and the notebooks in your browser."),
-        "build": Subcommand("build", "build", "Build your own queue in the browser, and try to break it."),
-        "list": Subcommand("exercises", "list_", "List all exercises."),
-        "start": Subcommand("exercises", "start", "Start an exercise by creating answers/NAME.py."),
-        "check": Subcommand("check", "check", "Check your code for an exercise."),
-        "hint": Subcommand("exercises", "hint", "Show the next hint about what the last check found."),
-        "watch": Subcommand("watch", "watch", "Check your code each time you save it."),
-        "solution": Subcommand(
-            "solution", "solution", "Show the exercise's solution, once your code has passed."
+        "lab": Subcommand("learn.lab", "lab", "Begin here: open the board and the notebooks in your browser."),
+        "build": Subcommand(
+            "learn.build", "build", "Build your own queue in the browser, and try to break it."
         ),
-        "reset": Subcommand("exercises", "reset", "Start an exercise over, and keep your old answer."),
-        "progress": Subcommand("course", "progress", "Show your progress and your next step."),
-        "review": Subcommand("review", "review", "Retry a few questions that you got wrong."),
-        "mission": Subcommand("mission", "mission", "Break a flawed queue in as few moves as possible."),
+        "list": Subcommand("learn.exercises", "list_", "List all exercises."),
+        "start": Subcommand("learn.exercises", "start", "Start an exercise by creating answers/NAME.py."),
+        "check": Subcommand("learn.check", "check", "Check your code for an exercise."),
+        "hint": Subcommand("learn.exercises", "hint", "Show the next hint about what the last check found."),
+        "watch": Subcommand("learn.watch", "watch", "Check your code each time you save it."),
+        "solution": Subcommand(
+            "learn.solution", "solution", "Show the exercise's solution, once your code has passed."
+        ),
+        "reset": Subcommand("learn.exercises", "reset", "Start an exercise over, and keep your old answer."),
+        "progress": Subcommand("learn.progress", "progress", "Show your progress and your next step."),
+        "review": Subcommand("learn.review", "review", "Retry a few questions that you got wrong."),
+        "mission": Subcommand("learn.mission", "mission", "Break a flawed queue in as few moves as possible."),
     },
     "Teach": {
-        "grade": Subcommand("classroom", "grade", "Grade a folder of submissions, or a zip file of them."),
-        "autograder": Subcommand("handouts", "autograder", "Write an autograder for Gradescope."),
-        "notebook": Subcommand("handouts", "notebook", "Write an exercise as a notebook for nbgrader."),
-        "new-exercise": Subcommand("new_exercise", "new_exercise_", "Create your own exercise."),
-        "verify": Subcommand("verify", "verify_", "Test the exercises and the missions themselves."),
-        "site": Subcommand("site", "site", "Write the course and the manual as a static website."),
+        "grade": Subcommand("teach.grade", "grade", "Grade a folder of submissions, or a zip file of them."),
+        "autograder": Subcommand("teach.handouts", "autograder", "Write an autograder for Gradescope."),
+        "notebook": Subcommand("teach.handouts", "notebook", "Write an exercise as a notebook for nbgrader."),
+        "new-exercise": Subcommand("teach.new_exercise", "new_exercise_", "Create your own exercise."),
+        "verify": Subcommand("teach.verify", "verify_", "Test the exercises and the missions themselves."),
+        "site": Subcommand("teach.site", "site", "Write the course and the manual as a static website."),
     },
     "Run a queue": {
-        "worker": Subcommand("worker", "worker", "Run your own jobs from a live queue."),
-        "board": Subcommand("serve", "board", "Serve the board, a live queue and its HTTP API."),
-        "status": Subcommand("status", "status", "Show how many jobs are pending, running, dead and done."),
-        "token": Subcommand("tokens", "token", "Create an API token."),
-        "demo-load": Subcommand("demo_load", "demo_load", "Submit a mix of demo jobs for workers to run."),
-        "postgres": Subcommand("postgres", "postgres", "Run a local PostgreSQL server."),
+        "worker": Subcommand("queue.worker", "worker", "Run your own jobs from a live queue."),
+        "board": Subcommand("queue.board", "board", "Serve the board, a live queue and its HTTP API."),
+        "status": Subcommand(
+            "queue.status", "status", "Show how many jobs are pending, running, dead and done."
+        ),
+        "token": Subcommand("queue.tokens", "token", "Create an API token."),
+        "demo-load": Subcommand(
+            "queue.demo_load", "demo_load", "Submit a mix of demo jobs for workers to run."
+        ),
+        "postgres": Subcommand("queue.postgres", "postgres", "Run a local PostgreSQL server."),
     },
     "Other": {
         "compare": Subcommand("compare", "compare", "Run a failure experiment on Celery or another queue."),

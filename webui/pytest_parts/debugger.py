@@ -13,7 +13,7 @@ from exercises.checking import CheckedAnswer, CheckResult
 from exercises.grader.debugging import CannotDebugError, DebugSession
 from exercises.grader.lines import Line, wrap_lines
 from exercises.grader.running import has_editor_debugger
-from webui.cli.debug import debug_check
+from webui.cli.learn.debug import debug_check
 from webui.cli.terminal import say, show
 
 

@@ -13,7 +13,7 @@ def build_failure_report(checked: CheckedAnswer, check: CheckResult) -> list[Lin
     """Return the report on one failed check of an answer."""
     reported = checked.result.reported_check
     if reported is None or reported.name == check.name:
-        from webui.cli.board_link import format_answer_link  # noqa: PLC0415 - the HTTP client is slow to load
+        from webui.cli.learn.board_link import format_answer_link  # noqa: PLC0415 - the HTTP client is slow to load
 
         return checked.report(format_answer_link(checked))
 

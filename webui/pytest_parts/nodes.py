@@ -243,7 +243,7 @@ class PayOnceItem(pytest.Item):
     @property
     def reason_to_skip(self) -> str:
         """The reason for pytest to skip this step, or "" to run it."""
-        from webui.cli.pay_once import is_queue_ready  # noqa: PLC0415 - the scenes are slow to load
+        from webui.cli.learn.pay_once import is_queue_ready  # noqa: PLC0415 - the scenes are slow to load
         from webui.workbench.scenes.pay_once import has_written_pay  # noqa: PLC0415
 
         try:
@@ -258,7 +258,7 @@ class PayOnceItem(pytest.Item):
 
     def runtest(self) -> None:
         """Fail with the report of `jobkit check pay_once`, unless the step has passed."""
-        from webui.cli.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
+        from webui.cli.learn.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
 
         pay = check_pay(self.parent.graded_answer)
         if not pay.passed:

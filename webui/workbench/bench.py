@@ -19,7 +19,7 @@ from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
 from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
-from webui.cli.pytest_setup import write_conftest
+from webui.cli.learn.pytest_setup import write_conftest
 from webui.workbench.editing import OpenAnswer
 from webui.workbench.guidance import FileState
 from webui.workbench.parts import build_exercise_part, load_own_queue_exercise

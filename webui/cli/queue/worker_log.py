@@ -13,8 +13,8 @@ from contextlib import suppress
 from exercises.escaping import escape_and_truncate
 from jobqueue import JobQueueError, JobStatus, Lease, MonotonicClock
 from jobqueue.client import QueueClient
-from webui.cli.backlog import BACKLOG, StreamRoom, format_timestamp, print_log_line, probe_stream_room
-from webui.cli.worker_output import replace_broken_streams
+from webui.cli.queue.backlog import BACKLOG, StreamRoom, format_timestamp, print_log_line, probe_stream_room
+from webui.cli.queue.worker_output import replace_broken_streams
 from webui.live.served_queue import ServedQueue
 
 OUTAGE_REMINDER_MILLIS = 60_000

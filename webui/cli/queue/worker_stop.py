@@ -11,7 +11,7 @@ from queue import SimpleQueue
 from time import monotonic
 
 from jobqueue.worker import Worker
-from webui.cli.worker_log import WorkerLog
+from webui.cli.queue.worker_log import WorkerLog
 
 DUPLICATE_CTRL_C_SECONDS = 0.1
 """A Ctrl-C this soon after the first is a duplicate, which a parent process such as `timeout` has forwarded."""

@@ -10,7 +10,7 @@ import logging
 import sys
 from collections.abc import Iterator
 
-from webui.cli.backlog import format_timestamp, print_log_line
+from webui.cli.queue.backlog import format_timestamp, print_log_line
 from webui.cli.terminal import EscapingFormatter
 
 

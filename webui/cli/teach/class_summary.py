@@ -19,7 +19,7 @@ from exercises.classroom.api import (
 from exercises.grader import shorten_exercise_id
 from exercises.grader.lines import Line
 from jobqueue.wording import plural
-from webui.cli.class_report import MAX_SHOWN_ITEMS, build_item_lines, join_names
+from webui.cli.teach.class_report import MAX_SHOWN_ITEMS, build_item_lines, join_names
 
 
 def summarize_grades(course: Course, hidden: Collection[str]) -> Iterator[Line]:

@@ -48,8 +48,8 @@ from webui.cli.common import (
     with_migrated_answers,
     with_one_line_errors,
 )
+from webui.cli.learn.pytest_setup import describe_pytest_usage, write_conftest
 from webui.cli.own_exercises import own_exercises
-from webui.cli.pytest_setup import describe_pytest_usage, write_conftest
 from webui.cli.terminal import format_examples, say, show
 
 
@@ -238,7 +238,7 @@ def hint(name: str | None) -> None:
     progress = Progress.read(find_relative_work_folder())
     reject_during_rehearsal(progress, exercise, "hints")
     if name == PAY_ONCE_NAME:
-        from webui.cli.pay_once import reveal_next_hint  # noqa: PLC0415 - the scenes are slow to load
+        from webui.cli.learn.pay_once import reveal_next_hint  # noqa: PLC0415 - the scenes are slow to load
 
         show(reveal_next_hint(progress.of(exercise.id)))
         save_progress_or_warn(progress)

@@ -13,7 +13,7 @@ from difflib import get_close_matches
 from jobqueue import JobQueueError, SystemClock
 from jobqueue.client import QueueClient
 from jobqueue.wording import NO_HANDLER_FOR
-from webui.cli.worker_log import WorkerLog
+from webui.cli.queue.worker_log import WorkerLog
 from webui.handlers import DEMO_HANDLERS
 from webui.live.served_queue import ServedQueue
 from webui.live.sightings import SERVED_MILLIS

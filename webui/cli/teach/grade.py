@@ -38,10 +38,10 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import Exercise, find, folders, load_valid_exercises
 from exercises.grader.running import MAX_SEED, count_usable_processors
 from exercises.system.files import make_private_folder
-from webui.cli import class_report, class_summary
-from webui.cli.class_plan import GradeOptions, GradingPlan, plan_grading
 from webui.cli.common import warn, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
+from webui.cli.teach import class_report, class_summary
+from webui.cli.teach.class_plan import GradeOptions, GradingPlan, plan_grading
 from webui.cli.terminal import format_examples, say, show
 
 INTERRUPTED_EXIT_CODE = 130  # the exit code that a shell reports after Ctrl-C

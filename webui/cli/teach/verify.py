@@ -18,9 +18,9 @@ from exercises.grader.verify import describe_skip_reason, verify_exercise
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
+from webui.cli.teach.verify_missions import verify_missions
+from webui.cli.teach.verify_processes import VerificationResult, verify_in_parallel
 from webui.cli.terminal import format_examples, say, show
-from webui.cli.verify_missions import verify_missions
-from webui.cli.verify_processes import VerificationResult, verify_in_parallel
 from webui.stopping import interrupt_on_stop_signals
 
 ALL_MISSIONS = "missions"

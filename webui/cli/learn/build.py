@@ -11,7 +11,6 @@ from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
 from webui import browser
-from webui.cli.board_link import FIRST_PAGE_SECONDS, board_with, get_editor_path
 from webui.cli.common import (
     NO_SANDBOX,
     find_current_exercise,
@@ -19,8 +18,9 @@ from webui.cli.common import (
     with_migrated_answers,
     with_one_line_errors,
 )
+from webui.cli.learn.board_link import FIRST_PAGE_SECONDS, board_with, get_editor_path
+from webui.cli.learn.pytest_setup import write_conftest
 from webui.cli.own_exercises import own_exercises
-from webui.cli.pytest_setup import write_conftest
 from webui.cli.serve import PORT, serve_board, wait_for_ctrl_c
 from webui.cli.terminal import format_examples, say
 from webui.jupyter.proxy import is_in_a_notebook, own_board_path

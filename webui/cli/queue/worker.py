@@ -24,14 +24,14 @@ from jobqueue.stores.rule_record import Record
 from jobqueue.wording import WORKS_ON
 from jobqueue.worker import Tell, Worker
 from jobqueue.worker.successes import MAX_DELAY_MILLIS
-from webui.cli.leftovers import exit_now, list_background_work, run_with_timeout, schedule_forced_exit
-from webui.cli.queue import add_queue_options, open_chosen_queue
+from webui.cli.queue.leftovers import exit_now, list_background_work, run_with_timeout, schedule_forced_exit
+from webui.cli.queue.options import add_queue_options, open_chosen_queue
+from webui.cli.queue.untaken_types import UntakenTypeMonitor
+from webui.cli.queue.worker_log import WorkerLog
+from webui.cli.queue.worker_output import suppress_stream_write_errors
+from webui.cli.queue.worker_stop import StopSignalHandler
+from webui.cli.queue.worker_warnings import ensure_warnings_are_printed
 from webui.cli.terminal import format_examples, say_lines
-from webui.cli.untaken_types import UntakenTypeMonitor
-from webui.cli.worker_log import WorkerLog
-from webui.cli.worker_output import suppress_stream_write_errors
-from webui.cli.worker_stop import StopSignalHandler
-from webui.cli.worker_warnings import ensure_warnings_are_printed
 from webui.handlers import handlers, load_user_handlers
 from webui.handlers.behaviour import BEHAVIOURS, add_misbehavior, wrap_with_delay
 from webui.handlers.importing import HandlersError

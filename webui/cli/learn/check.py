@@ -46,12 +46,12 @@ from webui.cli.common import (
     with_migrated_answers,
     with_one_line_errors,
 )
+from webui.cli.learn.pytest_setup import write_conftest
 from webui.cli.own_exercises import own_exercises
-from webui.cli.pytest_setup import write_conftest
 from webui.cli.terminal import format_examples, say, say_lines, show
 
 if TYPE_CHECKING:
-    from webui.cli.pay_once import PayReport
+    from webui.cli.learn.pay_once import PayReport
 
 _COULD_HANG_EXIT_CODE = 3
 """The exit code that tells `%%exercise` not to run this answer in the notebook's kernel."""
@@ -109,7 +109,7 @@ def check(
     if name == PAY_ONCE_NAME:
         context.exit(0 if _check_only_pay(exercise, answer, text) else 1)
     if debug:
-        from webui.cli.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
+        from webui.cli.learn.debug import debug_answer  # noqa: PLC0415 - pdb is slow to load
 
         debug_answer(exercise, answer, text)
         return
@@ -153,7 +153,7 @@ def check_answer_and_save_progress(
 
 def _check_only_pay(exercise: Exercise, answer: AnswerFile, text: bytes) -> bool:
     """Print the report on the step "Pay once", and return whether the step has passed."""
-    from webui.cli.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
+    from webui.cli.learn.pay_once import check_pay  # noqa: PLC0415 - the scenes are slow to load
 
     checked = check_answer_and_save_progress(exercise, answer, text, shows_task=False)
     pay = check_pay(checked)
@@ -171,7 +171,7 @@ def check_new_pay(checked: CheckedAnswer, *, in_cell: bool = False) -> "PayRepor
         return None
     if hash_pay_function(checked.source) == checked.progress.of(OWN_QUEUE).passed_pay:
         return None
-    from webui.cli.pay_once import check_pay, is_working_on_pay  # noqa: PLC0415 - the scenes are slow to load
+    from webui.cli.learn.pay_once import check_pay, is_working_on_pay  # noqa: PLC0415 - the scenes are slow to load
 
     return check_pay(checked, in_cell=in_cell) if is_working_on_pay(checked) else None
 
@@ -287,7 +287,7 @@ def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[
 
     They can suggest a lesson, and the course step "Pay once", which is about an invoice that is paid twice.
     """
-    from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
+    from webui.cli.learn.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     if checked.exercise.id == OWN_QUEUE and checked.progress.is_pay_once_due():
         yield Line("Your queue rejects a zombie's report, but the invoice is still paid twice.")
@@ -299,14 +299,14 @@ def _suggest_steps_before_task(checked: CheckedAnswer, number: int) -> Iterator[
 def _format_board_link(checked: CheckedAnswer) -> str | None:
     if checked.result.passed:
         return None
-    from webui.cli.board_link import format_answer_link  # noqa: PLC0415 - the HTTP client is slow to load
+    from webui.cli.learn.board_link import format_answer_link  # noqa: PLC0415 - the HTTP client is slow to load
 
     return format_answer_link(checked)
 
 
 def _suggest_steps_after_pass(checked: CheckedAnswer, *, commands: bool) -> Iterator[Line]:
     """Yield lines about what the learner can do after passing, such as viewing the exercise's solution."""
-    from webui.cli.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
+    from webui.cli.learn.board_link import pay_once_line  # noqa: PLC0415 - it's slow to load
 
     yield Line()
     if checked.exercise.id == OWN_QUEUE:

@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 import click
 
 from jobqueue import AdmissionError, JobQueueError, MonotonicClock
-from webui.cli.queue import add_queue_options, open_chosen_queue
+from webui.cli.queue.options import add_queue_options, open_chosen_queue
 from webui.cli.terminal import format_examples, say
 from webui.live.opening import close_queue
 from webui.live.own_queue import explicit_queue_flag, load_queue

@@ -52,7 +52,7 @@ from exercises.classroom.api import (
 )
 from exercises.grader import ExerciseError, shorten_exercise_id
 from exercises.grader.judging.catalogue import Exercise, find
-from webui.cli import class_report
+from webui.cli.teach import class_report
 from webui.cli.terminal import say, show
 
 
