@@ -123,7 +123,7 @@ def main() -> int:
 _SERVE = """
 import sys
 from webui import create_app
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 sock = listen("127.0.0.1", 0)
 with serve_in_background(create_app(), sock):
     print(sock.getsockname()[1], flush=True)

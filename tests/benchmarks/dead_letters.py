@@ -16,8 +16,8 @@ sys.path.insert(0, str(Path(__file__).parents[2]))
 from jobqueue import ManualClock, RetryPolicy
 from tests.databases import PLACES
 from webui import create_app
-from webui.auth import Access
 from webui.live.service import Service
+from webui.middleware.auth import Access
 
 DEAD = 100_000
 PLAIN, GROUPED = "/live/jobs?status=DEAD", "/live/dead"

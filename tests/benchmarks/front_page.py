@@ -30,7 +30,7 @@ import os, sys, time
 if hasattr(os, "sched_setaffinity"):
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
 from webui import create_app
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 sock = listen("127.0.0.1", 0)
 with serve_in_background(create_app(), sock):
     print(sock.getsockname()[1], flush=True)

@@ -15,8 +15,8 @@ from jobqueue import MonotonicClock, RetryPolicy, SystemClock, WeightedBands
 from tests.benchmarks.store_cost import fill
 from tests.databases import PLACES
 from webui import create_app
-from webui.auth import Access
 from webui.live.service import Service
+from webui.middleware.auth import Access
 
 PAGES = {
     "overview": "/live/",

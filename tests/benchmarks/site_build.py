@@ -22,7 +22,7 @@ from tests.browser.built_site import type_in
 from tests.browser.conftest import CHROMIUM
 from tests.browser.page_steps import own_board
 from tests.exercises import grown_queue_stages, own_queue_stages
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 from webui.workbench.editing import compute_version
 
 STAGES = {"your_own_queue": own_queue_stages.after_task, "your_queue_grows": grown_queue_stages.after_task}

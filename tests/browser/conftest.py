@@ -16,7 +16,7 @@ from flask import template_rendered
 
 import webui
 from webui import create_app
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

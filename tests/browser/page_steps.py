@@ -4,10 +4,10 @@ from contextlib import closing, contextmanager
 from itertools import chain
 from pathlib import Path
 
-from webui.key_gate import create_gated_app
-from webui.prefix import new_secret_folder
-from webui.running_boards import noted
-from webui.server import listen, serve_in_background
+from webui.middleware.prefix import new_secret_folder
+from webui.serving.key_gate import create_gated_app
+from webui.serving.running_boards import noted
+from webui.serving.server import listen, serve_in_background
 
 
 @contextmanager

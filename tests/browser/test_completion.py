@@ -9,7 +9,7 @@ from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import SOLUTION, STARTER
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 from webui.workbench.given_types import build_editor_declarations
 
 pytestmark = pytest.mark.slow

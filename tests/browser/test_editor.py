@@ -17,7 +17,7 @@ from tests.patience import PATIENCE, until
 from tests.worker.boards import own_data
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.proxy import build_jupyter_lesson_url
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 from webui.workbench.scenes.pay_once import STUB
 
 pytestmark = pytest.mark.slow

@@ -17,11 +17,11 @@ from tests.patience import PATIENCE
 from tests.webui.notebook_board import Notebook, Page
 from webui import create_app
 from webui.live.service import Service
+from webui.middleware.token_files import load_or_create_tokens
 from webui.reading.outputs import run_lesson
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 from webui.site.addresses import ROOT
 from webui.site.pages import Site, create_static_board
-from webui.token_files import load_or_create_tokens
 
 pytestmark = pytest.mark.slow
 

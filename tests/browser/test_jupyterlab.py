@@ -17,7 +17,7 @@ from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, jupyt
 from tests.jupyter_servers import TOKEN, ask
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page

@@ -12,12 +12,12 @@ from playwright.sync_api import Page, expect
 from jobqueue import JobQueue, RetryPolicy, StoreError, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
 from webui import create_app
-from webui.auth import Access, Grant, Role, hash_token
 from webui.live.access import MAX_FORM_BYTES
 from webui.live.job_details import MAX_SHOWN_PAYLOAD_CHARS
 from webui.live.service import Service
-from webui.server import listen, serve_in_background
-from webui.token_files import load_or_create_tokens
+from webui.middleware.auth import Access, Grant, Role, hash_token
+from webui.middleware.token_files import load_or_create_tokens
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

@@ -50,7 +50,7 @@ def test_a_phones_first_screen_has_a_whole_chart(page, preset):
 
 @pytest.mark.pages("waiting.html")
 def test_the_load_lab_works_without_scripts_and_waits_for_a_run(plain, monkeypatch):
-    monkeypatch.setattr("webui.background.MAX_WAIT_SECONDS", 0)
+    monkeypatch.setattr("webui.serving.background.MAX_WAIT_SECONDS", 0)
     plain.goto("/load?preset=noisy")
     plain.get_by_role("switch", name="Tenants take turns").check()
     plain.get_by_role("button", name="Run").click()

@@ -15,7 +15,7 @@ from tests.browser.lab import Lab, exposed_jupyterlab, ipc_settings, lab_in_a_te
 from tests.browser.page_steps import own_board
 from tests.jupyter_servers import running_jupyter
 from tests.patience import until
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 
 pytestmark = [
     pytest.mark.slow,

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from tests.browser.page_steps import own_board
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 
 pytestmark = pytest.mark.slow
 

@@ -7,15 +7,10 @@ from playwright.sync_api import expect
 
 from jobqueue import JobQueue, ManualClock
 from tests.browser.conftest import ALL_LOOKS, check_access, is_uncovered
-from tests.browser.lab import (  # noqa: F401 - fixtures
-    ACCESS,
-    jupyter,
-    lab,
-    wake_a_zombie,
-)
+from tests.browser.lab import ACCESS, jupyter, lab, wake_a_zombie  # noqa: F401 - fixtures
 from tests.notebooks.conftest import NOTEBOOKS, code_cells
 from tests.webui.notebook_board import Notebook, Page
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 

@@ -15,7 +15,7 @@ from tests.notebooks.conftest import prose
 from tests.patience import PATIENCE, until
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("exposed_jupyterlab")]
 

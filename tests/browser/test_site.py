@@ -16,7 +16,7 @@ from tests.notebooks.conftest import ROOT
 from tests.patience import until
 from tests.stored.samples import KEPT
 from tests.webui.next_steps import CASES, STEPS, Case
-from webui.old_names import render_old_names
+from webui.course.old_names import render_old_names
 from webui.site.files import SiteWriter
 from webui.site.pages import Site, create_static_board
 

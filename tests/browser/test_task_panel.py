@@ -8,7 +8,7 @@ from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 
 pytestmark = pytest.mark.slow
 

@@ -14,9 +14,9 @@ from click.testing import CliRunner
 from playwright.sync_api import expect
 
 from tests.browser.lab import lab_in_a_terminal
-from webui import browser
 from webui.cli import main, serve
-from webui.server import listen
+from webui.serving import browser
+from webui.serving.server import listen
 
 pytestmark = [
     pytest.mark.slow,

@@ -13,7 +13,7 @@ from tests.patience import PATIENCE, until
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.course_bar import render_course_bar
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
-from webui.running_boards import with_key
+from webui.serving.running_boards import with_key
 
 pytestmark = pytest.mark.slow
 

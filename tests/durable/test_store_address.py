@@ -14,13 +14,13 @@ from jobqueue.stores.database import CREATED
 from jobqueue.stores.urls import database_at
 from tests.systems import need_library
 from webui.app import create_app
-from webui.auth import Role
 from webui.cli import main
 from webui.cli.serve import BoardLinks
 from webui.live.access import COOKIE
 from webui.live.opening import format_store_address, strip_url_secrets
 from webui.live.service import Service
-from webui.token_files import format_token_table, read_tokens
+from webui.middleware.auth import Role
+from webui.middleware.token_files import format_token_table, read_tokens
 
 
 @pytest.fixture

@@ -10,8 +10,8 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from jobqueue.client import QueueClient
 from tests.contract.observations import everything
 from webui import create_app
-from webui.auth import Access, Grant, Role
 from webui.live.service import Service
+from webui.middleware.auth import Access, Grant, Role
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 import pytest
 from click.testing import CliRunner
 
-from webui.auth import Grant, Role, hash_token, new_token
 from webui.cli import main
-from webui.token_files import (
+from webui.middleware.auth import Grant, Role, hash_token, new_token
+from webui.middleware.token_files import (
     TokenFileError,
     format_token_table,
     load_or_create_tokens,

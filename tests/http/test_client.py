@@ -27,7 +27,7 @@ from jobqueue.client import QueueClient
 from jobqueue.worker import Worker
 from tests.http.api_calls import Api
 from webui import create_app
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -16,7 +16,7 @@ from jobqueue.client import QueueClient
 from tests.http.api_calls import Api
 from tests.patience import until
 from webui.live.slots import SubmitSlots
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -10,7 +10,7 @@ from jsonschema import Draft202012Validator  # type: ignore[import-untyped]
 from tests.http.described_api import DOCUMENT, OPERATIONS, busy, token_for
 from webui import create_app
 from webui.api import OPENAPI_ROUTE, PREFIX, ROUTES  # type: ignore[attr-defined]
-from webui.auth import Role
+from webui.middleware.auth import Role
 
 
 def checked(answer, path, method) -> None:

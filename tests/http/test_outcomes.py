@@ -10,7 +10,7 @@ from jobqueue import StoreError
 from jobqueue.client import QueueClient
 from jobqueue.errors import NOT_DONE, PERHAPS_DONE, UNCHANGED
 from jobqueue.redrive import partly_done
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 SUBMITS = (
     lambda client: client.submit("mail"),

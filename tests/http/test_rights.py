@@ -13,7 +13,7 @@ from tests.http.api_calls import NASTY_NAMES, Api, Given
 from webui.api import ROUTES  # type: ignore[attr-defined]
 from webui.live.access import COOKIE
 from webui.live.service import Service
-from webui.token_files import load_or_create_tokens
+from webui.middleware.token_files import load_or_create_tokens
 
 if TYPE_CHECKING:
     from pathlib import Path

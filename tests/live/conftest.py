@@ -10,8 +10,8 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy, WeightedBands
 from tests.databases import opened_places
 from tests.http.api_calls import Api, Given
 from webui import create_app
-from webui.auth import Access
 from webui.live.service import Service
+from webui.middleware.auth import Access
 
 BEGIN = 1_627_824_019_000
 

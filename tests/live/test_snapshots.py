@@ -18,7 +18,7 @@ from tests.patience import PATIENCE, until
 from tests.webui.pages import spaced, words
 from webui.live.recent import RecentActivity
 from webui.live.trend import Sample, build_trend_charts
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

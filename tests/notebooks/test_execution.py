@@ -34,7 +34,7 @@ from tests.notebooks.conftest import (
 from webui import create_app
 from webui.jupyter.cell_roles import describe_code_cells, find_shadowing_file
 from webui.jupyter.copies import copy_lessons
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -19,7 +19,7 @@ from webui.front.visitors import Visitors
 from webui.jupyter import lab
 from webui.jupyter.copies import copy_lessons
 from webui.picture.workers import TICK
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 DOCS = Path(__file__).parents[2] / "docs"
 FRAME_MILLIS = 100

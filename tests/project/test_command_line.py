@@ -23,11 +23,11 @@ from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.children import Child
 from tests.patience import PATIENCE
 from tests.worker.boards import own_data, said_at_start
-from webui.auth import Role
 from webui.cli import main
 from webui.cli.jobkit import _UNKNOWN_COMMAND_ADVICE, GROUPS
 from webui.cli.queue.worker_log import WorkerLog
-from webui.token_files import format_token_table, read_tokens
+from webui.middleware.auth import Role
+from webui.middleware.token_files import format_token_table, read_tokens
 
 ROOT = Path(__file__).parents[2]
 

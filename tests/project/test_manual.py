@@ -16,7 +16,7 @@ from tests.project.readme_blocks import PAGES
 from tests.recipes.blocks import run_examples
 from webui import create_app
 from webui.live import opening, service
-from webui.token_files import load_or_create_tokens
+from webui.middleware.token_files import load_or_create_tokens
 
 
 def page(name):
@@ -103,7 +103,7 @@ LIMITS = {
     "jobs on a page": "webui.api.table:MAX_PAGE_SIZE",
     "a search string": "webui.api.table:MAX_SEARCH_CHARS",
     "a payload in the live pages'": "webui.live.job_details:MAX_SHOWN_PAYLOAD_CHARS",
-    "tenants of an API token": "webui.token_files:MAX_TENANTS",
+    "tenants of an API token": "webui.middleware.token_files:MAX_TENANTS",
     "tenants listed by name": "webui.api.metrics:MAX_TENANTS",
     "jobs in a simulation": "exercises.stories.saved_runs.free_lab:MAX_JOBS",
     "a payload in a simulation": "exercises.stories.saved_runs.recipe:MAX_PAYLOAD_CHARS",

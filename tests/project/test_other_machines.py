@@ -19,10 +19,11 @@ from packaging.requirements import Requirement
 from jobqueue import installation
 from tests.systems import needs_git
 from tests.worker.boards import own_data
-from webui import create_app, server
+from webui import create_app
 from webui.cli import main
 from webui.jupyter import lab
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons
+from webui.serving import server
 
 ROOT = Path(__file__).parents[2]
 

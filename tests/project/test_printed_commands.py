@@ -207,7 +207,7 @@ SPELLED_OUT = {
     "webui/cli/serve.py": 1,
     "webui/cli/queue/worker.py": 1,
     "webui/pytest_plugin.py": 1,
-    "webui/token_files.py": 1,
+    "webui/middleware/token_files.py": 1,
     "webui/wsgi.py": 1,
 }
 

@@ -17,10 +17,11 @@ from exercises.grader.judging.records import CheckResult, Result, Verdict
 from tests.browser.page_steps import own_board
 from tests.children import Child
 from tests.worker.boards import own_data, said_at_start
-from webui import create_app, running_boards
+from webui import create_app
 from webui.cli.learn import board_link
-from webui.running_boards import noted, noted_addresses, with_key
-from webui.server import listen, serve_in_background
+from webui.serving import running_boards
+from webui.serving.running_boards import noted, noted_addresses, with_key
+from webui.serving.server import listen, serve_in_background
 
 pytestmark = pytest.mark.slow
 

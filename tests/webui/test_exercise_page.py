@@ -25,7 +25,7 @@ from tests.webui.exercise_tab import Page, right
 from tests.webui.pages import words
 from webui import create_app
 from webui.cli import main
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 from webui.workbench import revisions
 from webui.workbench.given_types import list_types_and_tables
 from webui.workbench.trials import run_example

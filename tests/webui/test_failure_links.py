@@ -17,7 +17,7 @@ from exercises.grader.judging.records import CheckResult, Diagnosis, Result, Ver
 from tests.children import Child
 from webui import cli, create_app
 from webui.cli.learn.board_link import format_failure_link
-from webui.server import listen, serve_in_background
+from webui.serving.server import listen, serve_in_background
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -9,11 +9,11 @@ from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from jobqueue import JobQueue
-from webui.auth import Access
 from webui.jupyter.proxy import LESSONS_VARIABLE
-from webui.key_gate import create_gated_app
 from webui.live.service import Service
+from webui.middleware.auth import Access
 from webui.own.server import OwnBoards
+from webui.serving.key_gate import create_gated_app
 from webui.workbench.revisions import Revision
 
 FOLDER, EARLIER, JUPYTER = (f"secret-{digit * 32}" for digit in "abc")

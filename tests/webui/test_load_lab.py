@@ -8,9 +8,10 @@ from dataclasses import replace
 import pytest
 
 from jobqueue.simulation.load import PRESETS, simulate
-from webui import background, create_app
+from webui import create_app
 from webui.load import drawing, runs
 from webui.load.controls import CONTROLS
+from webui.serving import background
 
 pytestmark = pytest.mark.slow
 

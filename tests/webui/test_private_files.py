@@ -15,8 +15,8 @@ from tests.worker.boards import own_data
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 from webui.live.opening import get_default_store_path, get_default_token_path
-from webui.running_boards import noted_addresses
-from webui.user_folder import get_user_data_folder
+from webui.serving.running_boards import noted_addresses
+from webui.serving.user_folder import get_user_data_folder
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such modes")
 

@@ -19,10 +19,11 @@ from exercises.stories.saved_runs.recipe import Recipe
 from jobqueue import JobQueue, ManualClock, RetryPolicy
 from tests.cases import one_in
 from tests.webui.pages import HTMX, Parsed
-from webui import create_app, server
-from webui.auth import Access
+from webui import create_app
 from webui.live.service import Service
-from webui.server import PortTakenError, listen, serve_in_background
+from webui.middleware.auth import Access
+from webui.serving import server
+from webui.serving.server import PortTakenError, listen, serve_in_background
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -9,10 +9,10 @@ from click.testing import CliRunner
 
 from tests.systems import need_library
 from webui import wsgi
-from webui.auth import Role
 from webui.cli import main
 from webui.cli.serve import BoardLinks
-from webui.token_files import format_token_table
+from webui.middleware.auth import Role
+from webui.middleware.token_files import format_token_table
 
 SHOP = """
 from jobqueue import *

@@ -19,10 +19,10 @@ from tests.patience import PATIENCE, until
 from tests.systems import need_program
 from tests.worker.boards import COMMAND, ROOT, lasting_port, untimed
 from webui import wsgi
-from webui.auth import Role
 from webui.cli.queue.untaken_types import UntakenTypeMonitor
 from webui.cli.queue.worker_log import WorkerLog
-from webui.token_files import format_token_table
+from webui.middleware.auth import Role
+from webui.middleware.token_files import format_token_table
 
 POSIX = pytest.mark.skipif(os.name == "nt", reason="Windows has no fork")
 TOKENS = {Role.PRODUCER: "producer-token", Role.WORKER: "worker-token"}

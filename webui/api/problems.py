@@ -27,7 +27,7 @@ from jobqueue import (
 )
 from jobqueue.errors import PERHAPS_DONE
 from webui.api.bodies import UnreadableError
-from webui.failures import describe_http_error, has_own_description
+from webui.middleware.failures import describe_http_error, has_own_description
 
 _logger = logging.getLogger(__name__)
 

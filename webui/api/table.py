@@ -29,7 +29,7 @@ from webui.api.records import (
     RedriveRows,
     Submitted,
 )
-from webui.auth import Role
+from webui.middleware.auth import Role
 
 PREFIX = "/api/v1"
 MAX_PAYLOAD_REF_CHARS = 1000

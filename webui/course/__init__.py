@@ -8,4 +8,5 @@ bar.py        the steps of the course bar, above a lesson in Jupyter and above a
 learner.py    the current learner's progress: in their file, or on a shared board in a cookie
 onward.py     which story or mission comes next on the learner's path
 questions.py  the questions of lessons and stories, for the review
+old_names.py  the names that a browser needs to carry over its progress from release 0.12.0
 """

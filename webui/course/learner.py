@@ -27,9 +27,9 @@ from exercises.grader.judging.answers import EXERCISE_NOTEBOOKS, find_exercise_n
 from exercises.grader.judging.catalogue import Exercise
 from exercises.migration import translate_lesson
 from exercises.missions import MISSIONS
-from webui.failures import render_error_page
 from webui.jupyter.proxy import LESSONS_VARIABLE, SIGNED_IN_VARIABLE, build_jupyter_lesson_url
-from webui.prefix import get_public_root
+from webui.middleware.failures import render_error_page
+from webui.middleware.prefix import get_public_root
 
 WINS_COOKIE = "won"
 COURSE_COOKIE = "course"

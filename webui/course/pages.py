@@ -66,7 +66,7 @@ from webui.course.map import (
     step_address,
 )
 from webui.course.questions import Question, find_question, list_missed_questions
-from webui.failures import render_error_page
+from webui.middleware.failures import render_error_page
 from webui.reading.prose import render_markdown
 
 course = Blueprint("course", __name__)

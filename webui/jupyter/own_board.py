@@ -22,8 +22,8 @@ from webui.app import create_app
 from webui.course.learner import migrate_cookie_progress
 from webui.jupyter import proxy
 from webui.jupyter.course_folders import choose_work_folder, find_lessons_folder
-from webui.server import serve_in_background
-from webui.stopping import interrupt_on_stop_signals
+from webui.serving.server import serve_in_background
+from webui.serving.stopping import interrupt_on_stop_signals
 
 
 def create_own_board(root: Path, base_url: str, key: str) -> Flask:

@@ -10,10 +10,10 @@ from werkzeug.wrappers import Response as BaseResponse
 from jobqueue import StoreError
 from jobqueue.errors import PERHAPS_DONE, UNCHANGED
 from webui.api.calls import get_service
-from webui.auth import Grant, Role
-from webui.failures import MAY_HAVE_GONE_THROUGH, render_error_page
-from webui.prefix import get_public_root, new_session_root
-from webui.security import is_local_host
+from webui.middleware.auth import Grant, Role
+from webui.middleware.failures import MAY_HAVE_GONE_THROUGH, render_error_page
+from webui.middleware.prefix import get_public_root, new_session_root
+from webui.middleware.security import is_local_host
 
 live = Blueprint("live", __name__, url_prefix="/live")
 

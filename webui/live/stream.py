@@ -10,9 +10,9 @@ from flask import Response
 
 from jobqueue import StoreError
 from webui.api.calls import get_service
-from webui.failures import render_error_page
 from webui.live.access import live
 from webui.live.service import Service
+from webui.middleware.failures import render_error_page
 
 KEEP_ALIVE_TICKS = 5
 """Ticks without a change before the stream sends a keep-alive. Only a write detects a closed tab."""

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from jobqueue.simulation.load import PRESETS, LoadRun, LoadSettings, Sample, simulate
-from webui.background import capture_module_output
+from webui.serving.background import capture_module_output
 
 RECORDED = Path(__file__).with_name("presets.json")
 """The presets' samples, so that a first visit waits for nothing. A test compares them with fresh runs."""

@@ -22,7 +22,7 @@ from exercises.missions import MISSIONS, Mission, Move, Play, played
 from exercises.missions.fingerprint import fingerprint
 from exercises.missions.mission import codes_of, moves_of
 from exercises.missions.proofs import proofs
-from webui.background import IN_BROWSER, BackgroundCache, capture_module_output
+from webui.serving.background import IN_BROWSER, BackgroundCache, capture_module_output
 
 MAX_CACHED_HINTS = 5000
 SEARCH_SECONDS = 5

@@ -20,7 +20,7 @@ from exercises.system.files import write_whole
 from jobqueue.installation import NO_COLORS, PLAIN_COMMANDS, install_command, module_command
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.proxy import ADDRESS_VARIABLE
-from webui.user_folder import prepare_user_data_folder
+from webui.serving.user_folder import prepare_user_data_folder
 
 Outputs = dict[str, list[Any]]
 """Maps each code cell's id to its outputs, as `notebooks/lesson/runner.py` writes them."""

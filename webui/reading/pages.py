@@ -21,11 +21,11 @@ from jobqueue.simulation import Scenario
 from webui.course import learner
 from webui.jupyter.copies import NOTEBOOKS
 from webui.jupyter.terms import format_glossary_link, mark_glossary_terms
+from webui.middleware.security import build_content_policy
 from webui.reading.essay import build_lesson_blocks
 from webui.reading.notebook_cleanup import strip_jupyter_only_text
 from webui.reading.outputs import LessonFailedError, Outputs
 from webui.reading.prose import extract_description, highlight_python, render_markdown, split_title
-from webui.security import build_content_policy
 
 texts = Blueprint("texts", __name__)
 

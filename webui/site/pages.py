@@ -35,12 +35,12 @@ from exercises.grader.running import missing_feature
 from exercises.missions import MISSIONS
 from exercises.stories.saved_runs.recipe import Recipe
 from webui.app import create_app
-from webui.background import BackgroundCache
 from webui.course.map import can_take, load_exercises, step_address
 from webui.course.pages import render_map
 from webui.front.troubles import SWITCHES, TROUBLES
 from webui.jupyter.lite import MISSING_FEATURES
 from webui.reading.outputs import Outputs
+from webui.serving.background import BackgroundCache
 from webui.site.addresses import ROOT
 from webui.stories.boards import Board
 from webui.stories.drawers import TITLES, render_drawer

@@ -18,8 +18,8 @@ from jobqueue.display.units import in_seconds, seconds
 from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.wording import message
+from webui.middleware.security import is_local_host
 from webui.reading.pages import find_further_reading
-from webui.security import is_local_host
 from webui.stories import drawer_rows
 from webui.stories.animation.beat_texts import in_stage_words
 from webui.stories.animation.stage_state import CRASHED, DEAD, FROZEN, READY, RUNNING, WAITING, WORKING, where

@@ -19,7 +19,7 @@ from jobqueue.display.charts import bar_chart
 from jobqueue.display.timelines import time_axis_style
 from jobqueue.display.timelines.timeline_svg import TimelinePicture
 from jobqueue.display.timelines.timeline_text import timeline_text
-from webui.failures import render_error_page
+from webui.middleware.failures import render_error_page
 from webui.stories.boards import Board
 from webui.stories.charts import build_charts
 from webui.stories.story_page import build_board_url

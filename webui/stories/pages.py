@@ -14,8 +14,8 @@ from exercises.stories.saved_runs.recipe import Recipe
 from jobqueue.display.icons import SYMBOLS
 from jobqueue.display.timelines.time_axis_style import STYLE
 from webui.course import learner
-from webui.failures import render_error_page
 from webui.jupyter.proxy import SIGNED_IN_VARIABLE
+from webui.middleware.failures import render_error_page
 from webui.reading.source import source_files, split_into_blocks
 from webui.stories import catalogue
 from webui.stories.boards import Board

@@ -18,9 +18,9 @@ from jobqueue.client import QueueClient
 from jobqueue.worker.leasing import LeasingQueue
 from tests.benchmarks.comparison.kit import LEASE_MILLIS, POLICY
 from webui import create_app
-from webui.auth import Access, Grant, Role, hash_token
 from webui.live.service import Service
-from webui.server import listen, serve_in_background
+from webui.middleware.auth import Access, Grant, Role, hash_token
+from webui.serving.server import listen, serve_in_background
 
 _TOKEN = "bench"  # noqa: S105 - a server that only this program knows, for a minute
 _PAUSE_RANGE_SECONDS = (0.02, 0.2)

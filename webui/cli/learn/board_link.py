@@ -25,7 +25,7 @@ from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
 from webui.jupyter.proxy import ADDRESS_VARIABLE, is_in_a_notebook, own_board_path
-from webui.running_boards import noted_addresses, with_key
+from webui.serving.running_boards import noted_addresses, with_key
 
 FIRST_PAGE_SECONDS = 15  # for a running board's first page of an exercise, which loads its checks
 _FETCH_TIMEOUT_SECONDS = 1.0

@@ -10,7 +10,6 @@ from exercises.course import OWN_QUEUE, PART_TWO
 from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
-from webui import browser
 from webui.cli.common import (
     NO_SANDBOX,
     find_current_exercise,
@@ -24,7 +23,8 @@ from webui.cli.own_exercises import own_exercises
 from webui.cli.serve import PORT, serve_board, wait_for_ctrl_c
 from webui.cli.terminal import format_examples, say
 from webui.jupyter.proxy import is_in_a_notebook, own_board_path
-from webui.running_boards import with_key
+from webui.serving import browser
+from webui.serving.running_boards import with_key
 
 _REDIRECT_SECONDS = 10  # for the browser to read the file with a secret link, before this program removes it
 

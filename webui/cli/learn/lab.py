@@ -14,13 +14,13 @@ import click
 from exercises.grader.judging.answers import FOLDER, find_parent_of_answers, find_relative_work_folder
 from exercises.system.files import SHORT_FOLDER
 from jobqueue.installation import install_command, is_for_powershell, jobkit
-from webui import browser
 from webui.cli.serve import PORT, serve_board, wait_for_ctrl_c
 from webui.cli.terminal import format_examples, say
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 from webui.jupyter.lab import JupyterFailedError, SignInLinks, is_installed, jupyter
-from webui.server import PortTakenError, listen
+from webui.serving import browser
+from webui.serving.server import PortTakenError, listen
 
 
 @click.command(

@@ -22,7 +22,7 @@ from webui.cli.learn.exercises import begin_exercise
 from webui.cli.learn.file_changes import read_when_stable, watch_file
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
-from webui.stopping import interrupt_on_stop_signals
+from webui.serving.stopping import interrupt_on_stop_signals
 
 
 @click.command(

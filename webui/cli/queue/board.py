@@ -10,7 +10,6 @@ from click.core import ParameterSource
 from jobqueue import JobQueueError
 from jobqueue.stores.database import CREATED
 from jobqueue.stores.rule_record import Record
-from webui.auth import Role
 from webui.cli.serve import PORT, listen_or_explain, serve_board, wait_for_ctrl_c
 from webui.cli.terminal import format_examples, say
 from webui.jupyter.exercise_notebooks import write_own_queue_notebook
@@ -19,8 +18,9 @@ from webui.live.opening import describe_created_stores, describe_rules, get_defa
 from webui.live.own_queue import load_queue, queue_flag
 from webui.live.rule_flags import add_rule_flags, reject_queue_flags
 from webui.live.service import open_service
-from webui.running_boards import LOOPBACK
-from webui.token_files import TokenFileError, save_token_hashes
+from webui.middleware.auth import Role
+from webui.middleware.token_files import TokenFileError, save_token_hashes
+from webui.serving.running_boards import LOOPBACK
 
 
 @click.command(

@@ -7,7 +7,7 @@ import click
 from exercises.system import installed_postgres, postgres_server
 from jobqueue.installation import install_command
 from webui.cli.terminal import format_examples, say
-from webui.stopping import interrupt_on_stop_signals, wait_for_stop
+from webui.serving.stopping import interrupt_on_stop_signals, wait_for_stop
 
 
 @click.command(

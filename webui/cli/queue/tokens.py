@@ -1,14 +1,14 @@
 """`jobkit token`: creates a token for the HTTP API.
 
-`webui/token_files.py` defines the token file's format.
+`webui/middleware/token_files.py` defines the token file's format.
 """
 
 import click
 
 from jobqueue.arguments import check_name
-from webui.auth import Role, new_token
 from webui.cli.terminal import format_examples, print_to_stderr, say_lines
-from webui.token_files import ALL_TENANTS, format_token_table, read_tenants
+from webui.middleware.auth import Role, new_token
+from webui.middleware.token_files import ALL_TENANTS, format_token_table, read_tenants
 
 
 @click.command(

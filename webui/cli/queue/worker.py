@@ -46,7 +46,7 @@ from webui.live.opening import (
 from webui.live.own_queue import load_queue, queue_flag, split_queue_name
 from webui.live.rule_flags import Seconds, add_rule_flags, reject_queue_flags
 from webui.live.served_queue import ServedQueue
-from webui.stopping import call_on_stop_signals
+from webui.serving.stopping import call_on_stop_signals
 
 _DEMO_PACE_SECONDS = 0.5
 

@@ -10,11 +10,11 @@ from exercises.grader.judging.catalogue import catalogue
 from jobqueue.installation import install_command, program
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say
+from webui.serving.stopping import interrupt_on_stop_signals
 from webui.site.build import build_site
 from webui.site.files import SiteError
 from webui.site.pages import Site
 from webui.site.preview import is_pillow_installed
-from webui.stopping import interrupt_on_stop_signals
 
 _WEB_ADDRESS = re.compile(r"https?://[\w.-]+(:\d+)?(/[\w.~%+/-]*)?")
 

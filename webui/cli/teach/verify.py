@@ -21,7 +21,7 @@ from webui.cli.own_exercises import own_exercises
 from webui.cli.teach.verify_missions import verify_missions
 from webui.cli.teach.verify_processes import VerificationResult, verify_in_parallel
 from webui.cli.terminal import format_examples, say, show
-from webui.stopping import interrupt_on_stop_signals
+from webui.serving.stopping import interrupt_on_stop_signals
 
 ALL_MISSIONS = "missions"
 """The NAME that makes `jobkit verify` check all missions instead of an exercise."""

@@ -6,7 +6,7 @@ from http import HTTPStatus
 
 from flask import Response, request
 
-from webui.prefix import get_public_root
+from webui.middleware.prefix import get_public_root
 
 _MIN_COMPRESSED_BYTES = 1400  # a smaller response fits into one packet anyway
 _TEXT_TYPES = frozenset(

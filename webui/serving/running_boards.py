@@ -16,7 +16,7 @@ from pathlib import Path
 from urllib.parse import quote, urljoin, urlsplit
 
 from exercises.system.files import remove
-from webui.user_folder import prepare_user_data_folder
+from webui.serving.user_folder import prepare_user_data_folder
 
 if sys.platform != "win32":
     import fcntl

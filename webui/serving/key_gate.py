@@ -17,9 +17,9 @@ from wsgiref.util import shift_path_info
 from flask import Flask, Response, request
 
 from webui.app import create_app
-from webui.auth import hash_token
-from webui.failures import render_error_page
 from webui.live.service import Service
+from webui.middleware.auth import hash_token
+from webui.middleware.failures import render_error_page
 
 
 def create_gated_app(config: Mapping[str, Any], folder: str, service: Service | None = None) -> Flask:

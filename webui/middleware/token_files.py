@@ -22,7 +22,7 @@ from typing import Any
 
 from exercises.system.files import read_bytes_with_retry, remove
 from jobqueue.arguments import check_name
-from webui.auth import Access, Grant, Role, hash_token, new_token
+from webui.middleware.auth import Access, Grant, Role, hash_token, new_token
 
 MAX_TENANTS = 100
 ALL_TENANTS = "*"
