@@ -35,8 +35,8 @@ from exercises.grader.running import missing_feature
 from exercises.missions import MISSIONS
 from exercises.stories.saved_runs.recipe import Recipe
 from webui.app import create_app
+from webui.course.home import render_map
 from webui.course.map import can_take, load_exercises, step_address
-from webui.course.pages import render_map
 from webui.front.troubles import SWITCHES, TROUBLES
 from webui.jupyter.lite import MISSING_FEATURES
 from webui.reading.outputs import Outputs

@@ -13,9 +13,9 @@ from exercises.missions import MISSIONS, Mission
 from exercises.stories import GUIDES, SCENARIOS
 from exercises.stories.story import Story
 from webui.course import learner
+from webui.course.blueprint import lesson_title
 from webui.course.map import choose_build_it_link
 from webui.course.onward import find_next_story
-from webui.course.pages import lesson_title
 from webui.reading.pages import find_further_reading
 from webui.stories.animation.placed_captions import placed_guide_of
 from webui.stories.catalogue import FLAWED, TWIN, find_next_main_story, group_variants_by_kind
