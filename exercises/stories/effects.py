@@ -17,7 +17,7 @@ shift the ids in the captions.
     watch       what to look out for, one line each
     under       the story below which the catalog lists this one; any other has a card with a `teaser`
 
-tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
 the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 

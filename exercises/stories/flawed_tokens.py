@@ -19,7 +19,7 @@ shift the ids in the captions.
     is_crack    marks the caption at which the two queues diverge
     switch      the label of the switch that leads here from the end of the story named in `under`
 
-tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
 the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 

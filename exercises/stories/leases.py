@@ -17,7 +17,7 @@ shift the ids in the captions.
     watch       what to look out for, one line each
     teaser      the text on the story's card in the catalog; `teaser_at` is an instant that spoils nothing
 
-tests/simulation/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
+tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
 the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
 """
 

@@ -15,7 +15,7 @@ from exercises.classroom.downloads.download import read_download
 from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.classroom.rosters.matching import match_learners
 from exercises.classroom.rosters.roster import read_roster
-from tests.exercises.classes import EXERCISES, FILES, RIGHT, downloaded
+from tests.exercises.classroom.classes import EXERCISES, FILES, RIGHT, downloaded
 
 FEW, MANY = 250, 1_000
 

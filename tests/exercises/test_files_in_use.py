@@ -15,7 +15,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import LESSON_COPIES_MARKER, PREVIOUS_TASK_FILE, AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.system.files import RETRIES, create_if_missing, read_bytes_with_retry, write_whole
-from tests.exercises.classes import jobkit
+from tests.exercises.classroom.classes import jobkit
 from tests.other_program import FOREVER, MOVING, OPENING, OtherProgram
 from tests.webui.lesson_copies import update_copies
 from tests.webui.own_queue_tab import Tab

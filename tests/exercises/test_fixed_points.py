@@ -11,7 +11,7 @@ from exercises.grader.judging import runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
 from exercises.grader.judging.records import Verdict
 from exercises.grader.reports.report import build_report
-from tests.exercises.classes import downloaded, jobkit, table_in
+from tests.exercises.classroom.classes import downloaded, jobkit, table_in
 from tests.exercises.graded_answers import SEED, patient
 from tests.exercises.own_queue_stages import after_task, with_a_deque
 

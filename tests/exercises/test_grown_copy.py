@@ -13,7 +13,7 @@ from exercises.grader import ExerciseError
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from tests.exercises import own_queue_stages
-from tests.exercises.classes import jobkit, sorted_out
+from tests.exercises.classroom.classes import jobkit, sorted_out
 from tests.exercises.grown_queue_stages import RENEW, after_task
 from webui.cli.learn import build
 from webui.jupyter.exercise_notebooks import build_exercise_notebook

@@ -15,7 +15,7 @@ from exercises.harness.jobs.failing_run import report_rows
 from exercises.harness.jobs.world import Harm
 from jobqueue.testing.story import CHECKPOINT, Line
 from tests.cases import one_in
-from tests.exercises.classes import jobkit, table_in
+from tests.exercises.classroom.classes import jobkit, table_in
 from tests.exercises.graded_answers import report_text
 
 pytestmark = pytest.mark.slow

@@ -25,7 +25,7 @@ from exercises.grader.process.answer_process import Limits
 from exercises.harness.driver import AnswerClass, Driver, Method
 from exercises.harness.script_syntax import FLOAT
 from exercises.harness.scripts import steps_of, take
-from tests.exercises.classes import ANSWER, OTHER, RATE_LIMIT, TENANTS, downloaded, jobkit, table_in
+from tests.exercises.classroom.classes import ANSWER, OTHER, RATE_LIMIT, TENANTS, downloaded, jobkit, table_in
 from tests.small_exercise import EXERCISE
 from webui.app import create_app
 

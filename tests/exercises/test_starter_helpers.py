@@ -11,7 +11,7 @@ from exercises.grader.judging.answers import AnswerFile, is_starter
 from exercises.grader.judging.catalogue import find
 from exercises.grader.judging.stubs import has_code_for_task
 from exercises.grader.reports import tasks
-from tests.exercises.classes import downloaded, jobkit, table_in
+from tests.exercises.classroom.classes import downloaded, jobkit, table_in
 from tests.exercises.graded_answers import SEED, patient
 from tests.exercises.own_queue_stages import STARTER, after_task
 

@@ -20,13 +20,13 @@ COMMANDS = "tests/exercises/test_commands.py"
 EDITOR = "tests/webui/test_editor.py"
 ANSWERS = ("tests/exercises/test_answer_files.py", "tests/exercises/test_grown_copy.py", COMMANDS, EDITOR)
 PROGRESS = (
-    "tests/exercises/test_progress_file.py",
-    "tests/exercises/test_portable.py",
+    "tests/exercises/course/test_progress_file.py",
+    "tests/exercises/course/test_portable.py",
     "tests/webui/test_one_way.py",
     COMMANDS,
 )
 DECISIONS = ("tests/webui/test_page_decisions.py",)
-FILE_CHOICE = ("tests/exercises/test_file_choice.py", "tests/exercises/test_submissions.py")
+FILE_CHOICE = ("tests/exercises/classroom/test_file_choice.py", "tests/exercises/classroom/test_submissions.py")
 OWN_TESTS = {
     "jobqueue/core.py": CONTRACT,
     "jobqueue/lifecycle.py": CONTRACT,

@@ -11,7 +11,7 @@ import pytest
 
 from exercises.grader.judging.catalogue import find
 from jobqueue import open_queue
-from tests.exercises.classes import RATE_LIMIT, packed, table_in
+from tests.exercises.classroom.classes import RATE_LIMIT, packed, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.notebooks.conftest import NAMES, prose
 from tests.patience import PATIENCE, until

@@ -19,8 +19,8 @@ from jobqueue.simulation.flawed import ChecksThenActs
 from jobqueue.simulation.guarantees.checker import MAX_VIOLATIONS
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from tests.cases import one_in
-from tests.simulation.trace import differences, parting
 from tests.simulation.worlds import a_poke, played, poke, whole_state
+from tests.stories.trace import differences, parting
 
 pytestmark = pytest.mark.slow
 

@@ -9,7 +9,7 @@ import pytest
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
 from exercises.system.files import find_file_mode, write_whole
-from tests.exercises.classes import jobkit
+from tests.exercises.classroom.classes import jobkit
 from tests.webui.exercise_tab import Page
 from tests.worker.boards import own_data
 from webui.jupyter.copies import copy_lessons

@@ -13,8 +13,8 @@ from exercises.classroom.owners.learners import Learner
 from exercises.classroom.results.adjustments import Adjustment, build_blank_adjustments, read_adjustments
 from exercises.classroom.results.marks import add_marks
 from exercises.grader import ExerciseError
-from tests.exercises.classes import RIGHT, table_in
-from tests.exercises.weeks import (
+from tests.exercises.classroom.classes import RIGHT, table_in
+from tests.exercises.classroom.weeks import (
     ANSWERS,
     RESULTS,
     adjust,

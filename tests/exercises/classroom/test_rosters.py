@@ -22,7 +22,16 @@ from exercises.classroom.rosters.table_cells import parse_points
 from exercises.classroom.rosters.teams import share_team_submissions
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import ANSWER, FILES, OTHER, TENANTS, downloaded, jobkit, sorted_out, table_in
+from tests.exercises.classroom.classes import (
+    ANSWER,
+    FILES,
+    OTHER,
+    TENANTS,
+    downloaded,
+    jobkit,
+    sorted_out,
+    table_in,
+)
 
 pytestmark = pytest.mark.slow
 

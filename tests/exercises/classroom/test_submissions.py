@@ -17,7 +17,7 @@ from exercises.classroom.owners import submissions
 from exercises.classroom.results.files import assign_file_names
 from exercises.grader import ExerciseError
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import ANSWER, EXERCISES, OTHER, TENANTS, downloaded, packed, sorted_out
+from tests.exercises.classroom.classes import ANSWER, EXERCISES, OTHER, TENANTS, downloaded, packed, sorted_out
 from tests.systems import needs_symlinks
 
 pytestmark = pytest.mark.slow

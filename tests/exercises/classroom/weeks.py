@@ -4,7 +4,7 @@ import csv
 import zipfile
 from pathlib import Path
 
-from tests.exercises.classes import RIGHT, WRONG, jobkit, packed, table_in
+from tests.exercises.classroom.classes import RIGHT, WRONG, jobkit, packed, table_in
 
 RESULTS = Path("results")
 # Their answers differ, so that a test can tell whose code a report has.

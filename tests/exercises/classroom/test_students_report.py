@@ -12,7 +12,7 @@ from exercises.classroom.grading.assigned_tasks import narrow_to_tasks
 from exercises.classroom.grading.single import grade
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import RIGHT, WRONG
+from tests.exercises.classroom.classes import RIGHT, WRONG
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE
 

@@ -11,8 +11,8 @@ from exercises import OWN_EXERCISES, get_kit_folder
 from exercises.grader.classroom.notebook import points
 from exercises.grader.judging import catalogue, runner
 from exercises.grader.judging.catalogue import BadExerciseError, find, load
-from tests.exercises.classes import RATE_LIMIT as RIGHT
-from tests.exercises.classes import jobkit
+from tests.exercises.classroom.classes import RATE_LIMIT as RIGHT
+from tests.exercises.classroom.classes import jobkit
 from tests.exercises.learners_pytest import run_pytest
 from tests.notebooks.conftest import NOTEBOOKS
 from tests.webui.exercise_tab import Page

@@ -10,7 +10,7 @@ from exercises.classroom.grading.single import grade
 from exercises.classroom.nbgrader import build_notebook
 from exercises.grader.classroom.notebook import points
 from exercises.grader.judging import catalogue, runner
-from tests.exercises.classes import RIGHT, WRONG, downloaded, jobkit, table_in
+from tests.exercises.classroom.classes import RIGHT, WRONG, downloaded, jobkit, table_in
 from tests.small_exercise import EXERCISE, SOLUTION
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]

@@ -20,7 +20,7 @@ from exercises.classroom.grading.similarity import SimilarityGroup, SubmittedAns
 from exercises.classroom.grading.worker_pool import WorkerPool
 from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging import catalogue
-from tests.exercises.classes import RIGHT, list_isolation_options, table_in
+from tests.exercises.classroom.classes import RIGHT, list_isolation_options, table_in
 from tests.patience import PATIENCE
 from tests.small_exercise import EXERCISE, OWN_ANSWER
 from tests.systems import needs_symlinks
@@ -28,7 +28,7 @@ from webui.cli.teach.grade import grade
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 EXERCISES = {EXERCISE.id: EXERCISE}
 # A grader that breaks in the learner's way: named by the file, it ends, hangs, or gives a grade.
 FAKE = """

@@ -8,7 +8,7 @@ from exercises.classroom.grading.assigned_tasks import narrow_to_tasks
 from exercises.classroom.grading.similarity import SubmittedAnswer, find_similar_answers
 from exercises.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
-from tests.exercises.classes import ANSWER, TENANTS, sorted_out
+from tests.exercises.classroom.classes import ANSWER, TENANTS, sorted_out
 from tests.exercises.own_queue_stages import after_task
 
 QUEUE = find("your_own_queue")

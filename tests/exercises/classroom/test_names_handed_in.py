@@ -18,7 +18,7 @@ from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.classroom.notebook import points
 from exercises.grader.judging.catalogue import EXERCISES as KIT
 from exercises.grader.judging.catalogue import find, load
-from tests.exercises.classes import EXERCISES, downloaded, jobkit, sorted_out, table_in
+from tests.exercises.classroom.classes import EXERCISES, downloaded, jobkit, sorted_out, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE
 

@@ -223,7 +223,7 @@ def test_of_a_hidden_check_a_learner_sees_the_family_only(written) -> None:
     assert (grade.points, grade.passed) == (first.points, False)
 
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 EXERCISES = catalogue()
 ALLOWED = {"schema_version", "grade", "locked", "solution", "task", "grade_id", "points"}
 

@@ -15,7 +15,7 @@ from exercises.classroom.grading.single import grade
 from exercises.classroom.nbgrader import build_notebook
 from exercises.grader.judging.catalogue import catalogue, find
 from exercises.grader.judging.copies import dump_normalized_tree
-from tests.exercises.classes import RIGHT, WRONG, sorted_out
+from tests.exercises.classroom.classes import RIGHT, WRONG, sorted_out
 from tests.small_exercise import EXERCISE, SOLUTION, STARTER
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
 

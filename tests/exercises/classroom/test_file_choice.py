@@ -16,7 +16,7 @@ from exercises.classroom.owners.submissions import sort_download_by_learner
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import find, load
 from tests.exercises import grown_queue_stages
-from tests.exercises.classes import EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
+from tests.exercises.classroom.classes import EXERCISES, RIGHT, downloaded, jobkit, packed, sorted_out
 from tests.exercises.own_queue_stages import after_task
 from tests.small_exercise import EXERCISE
 from webui.jupyter.copies import copy_lessons

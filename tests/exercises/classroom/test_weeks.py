@@ -16,7 +16,7 @@ from exercises.classroom.grading.record import Course, Record, build_error_grade
 from exercises.classroom.grading.single import grade
 from exercises.grader.judging.catalogue import find
 from tests.exercises import grown_queue_stages
-from tests.exercises.classes import RIGHT, downloaded, jobkit, table_in
+from tests.exercises.classroom.classes import RIGHT, downloaded, jobkit, table_in
 from tests.exercises.own_queue_stages import after_task
 from tests.recipes.blocks import page
 

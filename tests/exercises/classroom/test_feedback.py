@@ -6,8 +6,8 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-from tests.exercises.classes import RIGHT, WRONG, packed, table_in
-from tests.exercises.weeks import ANSWERS, RESULTS, adjust, edit, grade, read_feedback, set_up_week
+from tests.exercises.classroom.classes import RIGHT, WRONG, packed, table_in
+from tests.exercises.classroom.weeks import ANSWERS, RESULTS, adjust, edit, grade, read_feedback, set_up_week
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("small_exercise")]
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from exercises.classroom.grading.worker_pool import WorkerPool
-from tests.exercises.classes import RIGHT, WRONG, jobkit, packed, table_in
-from tests.exercises.weeks import (
+from tests.exercises.classroom.classes import RIGHT, WRONG, jobkit, packed, table_in
+from tests.exercises.classroom.weeks import (
     ANSWERS,
     FILE_NAMES,
     RESULTS,

@@ -10,8 +10,8 @@ from jobqueue import JobStatus
 from jobqueue.simulation import World, run
 from jobqueue.simulation.narration import narrate
 from tests.cases import differences, one_in
-from tests.simulation.trace import trace
 from tests.simulation.worlds import keys, played, reported
+from tests.stories.trace import trace
 
 
 def test_each_scenario_is_narrated_in_the_agreed_words(rewrite: bool) -> None:
