@@ -2,6 +2,22 @@
 
 The tiers are quick (no mark), `slow`, `weekly` and `long`. A *table* is a parametrized test. If a table has the
 mark `sampled(size)`, only a sample of its cases stays in its tier, and the other cases move to the next tier.
+If a parameter is a store's name, each store has its own sample. Don't sample a test that is cheap anyway.
+To choose a slow test's sample yourself, wrap its other cases in `weekly` from tests/cases.py.
+`pytest FILE --collect-only -m weekly` lists a file's weekly cases.
+
+Don't use `sampled` in tests/contract. There, every case runs in memory, but only a test's first case runs on a
+database in each commit. The other database cases are `long`, unless you add the mark `each_over_stores`.
+
+Some tests keep their tier however long they take. tests/project/test_tiers.py checks most of this list.
+
+- `make test` runs the queue's whole specification in memory, and something from every folder of tests. It also
+  runs random walks and a crash during a commit on each store, and searches the queue for race conditions.
+- Each commit's CI walks through each way to use the kit: a lesson in JupyterLab, a task on the board, a task on
+  the static site, a class's grades, and a worker on PostgreSQL.
+- It also runs at least one case of every test file except the soak test, so don't mark a whole file `weekly`.
+- These tests are never `weekly`: the contract, the stored formats, the wheel, each lesson's run, a browser test
+  of each page, and each exercise's starter and right answers.
 """
 
 from collections import defaultdict

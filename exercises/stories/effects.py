@@ -18,7 +18,7 @@ shift the ids in the captions.
     under       the story below which the catalog lists this one; any other has a card with a `teaser`
 
 tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
-the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
+the value of a measure beside it (`numbers`). `guide.py` and `Scenario` describe the other fields.
 """
 
 from exercises.stories.guide import Answer, Caption, Guide, Knob, Option, Stop, Subject

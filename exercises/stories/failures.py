@@ -1,7 +1,7 @@
 """Stories about failures: redrives, deadlines, jitter and a retry storm.
 
 Jobs get the ids J1, J2, ... in the order in which they're submitted, so changing a `Task` can shift the ids in
-the captions. `captions/model.py` explains a `Guide` and a caption's `about`, and `captions/measures.py` has
+the captions. `guide.py` explains a `Guide` and a caption's `about`, and `measures.py` has
 `On`.
 """
 

@@ -20,7 +20,7 @@ shift the ids in the captions.
     switch      the label of the switch that leads here from the end of the story named in `under`
 
 tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
-the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
+the value of a measure beside it (`numbers`). `guide.py` and `Scenario` describe the other fields.
 """
 
 from exercises.stories import failures, leases

@@ -1,6 +1,6 @@
 """The records that make up a story's guide: its question, options, captions, answer and knob.
 
-A guide is the text around one story of `scenarios/`. A *knob* is the one setting that a reader can vary at the
+A guide is the text around one story. A *knob* is the one setting that a reader can vary at the
 story's end, and a *stop* is one of its values. `animation/placed_captions.py` finds the captions in a run.
 """
 
@@ -147,7 +147,7 @@ class Knob:
         invitation: what to try, with {} for a stop's value: "Make the lease {}".
         suggested: the value of the stop that teaches most.
         question: the question that trying the other values answers.
-        turn: takes a scenario and a value, and returns the scenario with that value (`scenarios/knobs.py`).
+        turn: takes a scenario and a value, and returns the scenario with that value (`knobs.py`).
         stops: two to four, from top to bottom.
         unit: "s" or "ms" if the values are milliseconds.
         shares_axis: whether the stops' pictures have one axis. If not, even the shortest run fills the width.

@@ -18,7 +18,7 @@ shift the ids in the captions.
     teaser      the text on the story's card in the catalog; `teaser_at` is an instant that spoils nothing
 
 tests/stories/test_guides.py plays each story, and fails if a number in the guide is neither a setting nor
-the value of a measure beside it (`numbers`). `captions/model.py` and `scenario.py` describe the other fields.
+the value of a measure beside it (`numbers`). `guide.py` and `Scenario` describe the other fields.
 """
 
 from exercises.stories.guide import Answer, Caption, Guide, Knob, Option, Stop, Subject, jobs

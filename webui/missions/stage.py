@@ -1,8 +1,8 @@
 """A mission's animation as JSON, for `static/js/stage/mission.js`.
 
-It is a story's payload (`board/payload.py`) with one difference. A story's layout is planned from everything
+It is a story's payload (`stories/payload.py`) with one difference. A story's layout is planned from everything
 that happens in it. In a mission the future depends on the learner, so the layout is planned from the moves that
-are on offer. `board/plan.py` explains the plan's keys.
+are on offer. `stories/plan.py` explains the plan's keys.
 """
 
 from collections.abc import Mapping, Sequence

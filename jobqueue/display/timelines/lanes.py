@@ -1,6 +1,6 @@
 """Converts a timeline into the lanes of a picture: one for each job, worker, band or tenant.
 
-The input is from `simulation/timeline.py`: a `Bar` is one attempt, a `Gap` a period in which nobody holds a
+The input is from `timeline.py`: a `Bar` is one attempt, a `Gap` a period in which nobody holds a
 job, a `Life` one job's whole story, and a `Cap` a job's band or tenant label. The output is described in
 `rows.py`. A label is a tuple of wordings in order of preference, and the renderer shows the first that fits.
 """

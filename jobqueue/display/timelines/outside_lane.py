@@ -1,6 +1,6 @@
 """Builds the lane "really happens", which shows what the queue can't see: freezes, crashes and side effects.
 
-It goes below the lanes that `lanes.py` builds. The input is from `simulation/timeline.py`: an `Effect` is a
+It goes below the lanes that `lanes.py` builds. The input is from `timeline.py`: an `Effect` is a
 job's work in the outside world, a `Mark` an incident such as a crash, and a `Rest` a time in which a worker is
 frozen or dead. The output is described in `rows.py`. A label is a tuple of wordings, longest first.
 """

@@ -60,7 +60,7 @@ from webui.cli.terminal import say, show
 class GradeOptions:
     """The parsed command line of `jobkit grade`.
 
-    Each field is an option in `classroom.py`, which has its help text.
+    Each field is an option in `grade.py`, which has its help text.
     """
 
     folder: Path
