@@ -1,18 +1,13 @@
 """The rules of a redrive: which dead letters can be redriven, and when each job of a batch starts again.
 
 A *dead letter* is a job in the state DEAD, and a *redrive* makes it PENDING again, with new attempts.
-`core.py` and `dead_letter_calls.py` apply these rules. Instants are in milliseconds.
+`core.py` and `calls/dead_letters.py` apply these rules. Instants are in milliseconds.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from jobqueue.arguments import (
-    MAX_INTEGER,
-    check_integer,
-    check_several,
-    check_string,
-)
+from jobqueue.arguments import MAX_INTEGER, check_integer, check_several, check_string
 from jobqueue.errors import IllegalStateError, StoreError
 from jobqueue.ids import job_number
 from jobqueue.lifecycle import PERMANENT

@@ -10,11 +10,11 @@ import pytest
 
 from exercises.stories import SCENARIOS
 from jobqueue import EventLog, JobQueue, JobQueueError, Limits, ManualClock, RetryPolicy
+from jobqueue.calls.operators import explain_state
 from jobqueue.display.notes import Note
 from jobqueue.display.units import in_seconds, seconds
 from jobqueue.errors import get_wording
 from jobqueue.events import Event, EventKind
-from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import run
 from jobqueue.simulation.narration import narrate
 

@@ -15,9 +15,9 @@ from exercises.stories import SCENARIOS
 from exercises.stories.saved_runs.free_lab import FREE, FreeLab
 from exercises.stories.saved_runs.recipe import MAX_PAYLOAD_CHARS, Recipe
 from exercises.stories.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
+from jobqueue.calls.operators import explain_state
 from jobqueue.display.charts.bar_chart import BarChart, Row
 from jobqueue.display.units import in_seconds
-from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation import Habits, World
 from jobqueue.simulation.narration import narrate
 from tests.cases import one_in

@@ -15,7 +15,7 @@ from webui.reading.prose import highlight_python
 _SIMULATION = ("", "flawed/", "guarantees/", "load/")
 _FOLDERS = (
     "",
-    "queue/",
+    "calls/",
     "scheduling/",
     "worker/",
     "client/",

@@ -13,9 +13,9 @@ from flask import Blueprint, abort, render_template, request, url_for
 from exercises.stories.saved_runs.link import MAX_SHARED_CODE_CHARS, encode
 from exercises.stories.saved_runs.rule_settings import OPTION_FIELDS, RuleSettings
 from jobqueue import JobStatus, UnknownJobError
+from jobqueue.calls.operators import explain_state
 from jobqueue.display.state_diagram import LifeDiagram, path_of
 from jobqueue.display.units import in_seconds, seconds
-from jobqueue.queue.operator_calls import explain_state
 from jobqueue.simulation.guarantees.invariants import INVARIANTS
 from jobqueue.wording import message
 from webui.middleware.security import is_local_host

@@ -15,26 +15,9 @@ from jobqueue.core import CoreQueue
 from jobqueue.errors import StoreError
 from jobqueue.events import EventKind
 from jobqueue.ids import id_of
-from jobqueue.model import (
-    CANCELLED,
-    DEAD,
-    PENDING,
-    RUNNING,
-    SUCCEEDED,
-    Attempt,
-    Job,
-    JobView,
-    view_of,
-)
+from jobqueue.model import CANCELLED, DEAD, PENDING, RUNNING, SUCCEEDED, Attempt, Job, JobView, view_of
 from jobqueue.statistics import Stats
-from jobqueue.store import (
-    CHANGING,
-    COUNTING,
-    LISTING,
-    READING,
-    Access,
-    Search,
-)
+from jobqueue.store import CHANGING, COUNTING, LISTING, READING, Access, Search
 from jobqueue.wording import DUE_IN, IT_IS_NEXT, message
 
 

@@ -22,13 +22,7 @@ from jobqueue.clock import check_run_at
 from jobqueue.core import CoreQueue
 from jobqueue.errors import StoreError
 from jobqueue.events import EventKind
-from jobqueue.model import (
-    DEAD,
-    Job,
-    Redrivable,
-    Redrive,
-    RedriveRow,
-)
+from jobqueue.model import DEAD, Job, Redrivable, Redrive, RedriveRow
 from jobqueue.redrive import (
     by_place,
     check_redrive,
@@ -39,11 +33,7 @@ from jobqueue.redrive import (
     planned,
     record_of,
 )
-from jobqueue.store import (
-    READING,
-    Access,
-    Death,
-)
+from jobqueue.store import READING, Access, Death
 from jobqueue.submission import check_deadline
 
 

@@ -4,7 +4,7 @@ Each call first checks its items. `checked` turns each into a `JobRequest` or a 
 `ValueError` that says why it's invalid. Such an item is skipped, and that error becomes its result. An `Access`
 tells the store in advance what the transaction will touch.
 
-The work on one job is inherited, from `core.py` and `key_calls.py`:
+The work on one job is inherited, from `core.py` and `request_keys.py`:
 
     _accept_request  adds a job; `_accept_once` returns the job that already has the request key, if any
     _hand_out        leases the next job; None if there is none
@@ -17,10 +17,7 @@ from functools import partial
 from math import inf
 from typing import Any, TypeVar
 
-from jobqueue.arguments import (
-    check_integer,
-    check_name,
-)
+from jobqueue.arguments import check_integer, check_name
 from jobqueue.batches import (
     MAX_PREFETCH_JOBS,
     MAX_PREFETCH_LARGE_JOBS,
@@ -32,18 +29,11 @@ from jobqueue.batches import (
     request_of,
     success_of,
 )
+from jobqueue.calls.request_keys import KeyCalls
 from jobqueue.errors import REFUSALS, JobQueueError, StoreError
 from jobqueue.events import EventKind
-from jobqueue.model import (
-    Lease,
-    lease_of,
-)
-from jobqueue.queue.key_calls import KeyCalls
-from jobqueue.store import (
-    Access,
-    access_of_poll,
-    access_of_submits,
-)
+from jobqueue.model import Lease, lease_of
+from jobqueue.store import Access, access_of_poll, access_of_submits
 from jobqueue.submission import JobRequest, Submission
 
 T = TypeVar("T")
@@ -53,7 +43,7 @@ R = TypeVar("R")
 class BatchCalls(KeyCalls):
     """The part of `JobQueue` that works on batches.
 
-    `batches.py` validates their items.
+    `jobqueue/batches.py` validates their items.
     """
 
     def submit_many(self, jobs: Iterable[str | Mapping[str, Any]]) -> list[str | Submission | Refusal]:

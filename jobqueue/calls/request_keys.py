@@ -1,13 +1,8 @@
 """The queue's `submit_once`, whose request key (idempotency key) makes a repeated submit harmless."""
 
-from jobqueue.arguments import (
-    Document,
-    check_name,
-)
+from jobqueue.arguments import Document, check_name
 from jobqueue.core import CoreQueue
-from jobqueue.store import (
-    access_of_submits,
-)
+from jobqueue.store import access_of_submits
 from jobqueue.submission import JobRequest, Submission, check_same, job_request
 
 
