@@ -13,15 +13,13 @@ breaks your assertion. Read it in this order:
     search.py       `crash_test` itself; users_test.py wraps the function that it decorates
     report.py       the result as text and as a picture; story_table.py shows one run
 
-A job's I/O that isn't watched ends the test. With `auto=True`, library calls are watched automatically:
+Around that core:
 
-    outside/        records and restores what a job changes, and notices what can't be watched
-    databases/      statements, locks and rows
-    libraries/      the hooks, with one module for each library
-    calibration.py  learns the expected effects from the runs without a fault
-    verdict/        compares a run with the expected effects, warns, and suggests a fix
-    midnight.py     tries a retry on the next day
+    outside/        ends the test at I/O that isn't watched, and holds the state of a run
+    databases/      the connections from `trial.connect`
+    verdict/        warns, and suggests a fix
     guesses.py      everything that is guessed from a name
+    auto/           `auto=True`, which watches library calls and compares their effects
 """
 
 from jobqueue.testing.report import Report, UnsafeJobError

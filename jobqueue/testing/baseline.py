@@ -13,7 +13,7 @@ exploration.py then injects faults at its steps.
 
 from collections import Counter
 
-from jobqueue.testing.calibration import build_judge
+from jobqueue.testing.auto.calibration import build_judge
 from jobqueue.testing.outside import chance
 from jobqueue.testing.player import Player, Run
 from jobqueue.testing.story import CrashTestError, UnwatchedError

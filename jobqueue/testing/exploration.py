@@ -14,7 +14,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
-from jobqueue.testing import midnight
+from jobqueue.testing.auto import midnight
 from jobqueue.testing.baseline import play_baseline
 from jobqueue.testing.player import Player, Run
 from jobqueue.testing.report import Bounds, Report

@@ -27,7 +27,7 @@ from jobqueue.testing.verdict import doubts
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 
 if TYPE_CHECKING:
-    from jobqueue.testing.verdict.judge import Judge
+    from jobqueue.testing.auto.verdict.judge import Judge
 
 __tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 

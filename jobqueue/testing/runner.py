@@ -20,17 +20,18 @@ from contextlib import ExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from jobqueue.testing.outside import chance, file_writes, guards, log_locks, signals
+from jobqueue.testing.auto import file_writes
+from jobqueue.testing.auto.story_time import StoryTime
+from jobqueue.testing.auto.verdict.fake_effects import effects_on_fakes
+from jobqueue.testing.outside import chance, guards, log_locks, signals
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.ignoring import without_ignored
-from jobqueue.testing.outside.story_time import StoryTime
 from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.story import CrashTestError, Plan, Story
 from jobqueue.testing.story_table import story_text
 from jobqueue.testing.trial import Trial
-from jobqueue.testing.verdict.fake_effects import effects_on_fakes
 from jobqueue.testing.verdict.fakes import UncheckedCalls
 from jobqueue.testing.workers import garbage
 from jobqueue.testing.workers.attempt import is_hit_by_fault

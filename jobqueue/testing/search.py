@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer
+from jobqueue.testing.auto.libraries import LIBRARIES
 from jobqueue.testing.exploration import Search
-from jobqueue.testing.libraries import LIBRARIES
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.player import Player

@@ -154,7 +154,7 @@ def test_a_version_is_what_decides_and_nothing_else(copy: Path) -> None:
         ("durable_claim", "exercises/harness/databases/failing_statement.py", True),
         ("break_the_queue", "exercises/*_break_the_queue/flaws.toml", True),
         ("break_the_queue", "exercises/grader/verify/verify_flaws.py", True),
-        ("charge_and_receipt", "jobqueue/testing/outside/file_writes.py", True),
+        ("charge_and_receipt", "jobqueue/testing/auto/file_writes.py", True),
         ("coding_round", "exercises/*_your_own_queue/checks.py", True),
         ("your_queue_grows", "exercises/harness/disk.py", True),
         ("your_queue_grows", "exercises/grader/wire.py", True),

@@ -21,7 +21,8 @@ from unittest import mock
 
 import pytest
 
-from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test, libraries
+from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test
+from jobqueue.testing.auto import libraries
 from jobqueue.testing.outside.hooks_off import hooks_off
 from tests.testing import jobs
 

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from jobqueue.testing.verdict.matching import _find_maximum_matching
+from jobqueue.testing.auto.verdict.matching import _find_maximum_matching
 
 pytestmark = pytest.mark.slow
 

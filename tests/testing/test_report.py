@@ -10,7 +10,7 @@ import traceback
 import pytest
 
 from jobqueue.testing import CrashTestError, UnsafeJobError, crash_test
-from jobqueue.testing.databases import sql
+from jobqueue.testing.auto.databases import sql
 from jobqueue.testing.verdict.advice import advice
 from tests.testing import jobs
 

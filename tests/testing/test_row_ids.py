@@ -10,8 +10,8 @@ from itertools import product
 import pytest
 
 from jobqueue.testing import crash_test
+from jobqueue.testing.auto.verdict.comparison import Reference
 from jobqueue.testing.outside.effects import Effect, Outcome
-from jobqueue.testing.verdict.comparison import Reference
 
 pytestmark = pytest.mark.slow
 

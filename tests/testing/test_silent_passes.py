@@ -15,7 +15,8 @@ from unittest import mock
 import pytest
 
 from jobqueue import JobQueue, ManualClock, RetryPolicy
-from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test, libraries
+from jobqueue.testing import CrashTestError, UnsafeJobError, UnwatchedError, crash_test
+from jobqueue.testing.auto import libraries
 from tests.testing.fakes import Bank, Cache
 
 LINE = r"test_silent_passes\.py:\d+"

@@ -15,11 +15,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Self
 
-from jobqueue.testing.databases.database import Database, scratch_problem, watch_tables
+from jobqueue.testing.auto.databases.database import Database, scratch_problem, watch_tables
+from jobqueue.testing.auto.databases.own_connection import OwnConnection
+from jobqueue.testing.auto.databases.sql import first_word
 from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of
 from jobqueue.testing.databases.locks import is_lock_error, retry_while_locked
-from jobqueue.testing.databases.own_connection import OwnConnection
-from jobqueue.testing.databases.sql import first_word
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import ERROR, CrashTestError, Line

@@ -10,8 +10,8 @@ from contextlib import AbstractContextManager, ExitStack, closing, contextmanage
 from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakSet
 
+from jobqueue.testing.auto.databases.sql import first_word
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error
-from jobqueue.testing.databases.sql import first_word
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.workers.fault_errors import FaultErrors
 

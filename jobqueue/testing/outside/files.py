@@ -18,7 +18,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from jobqueue.testing.outside import saved_files
+from jobqueue.testing.auto import saved_files
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
 from jobqueue.testing.outside.unwatched_io import notice

@@ -19,7 +19,8 @@ from types import BuiltinFunctionType, FrameType, MethodDescriptorType
 from typing import Any
 
 from jobqueue.testing import guesses
-from jobqueue.testing.outside import files, unhooked_libraries, unwatched_fakes
+from jobqueue.testing.auto import unwatched_fakes
+from jobqueue.testing.outside import files, unhooked_libraries
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice

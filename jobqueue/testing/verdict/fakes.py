@@ -11,11 +11,11 @@ from collections import Counter
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
+from jobqueue.testing.auto.verdict.fake_effects import calls_to_fakes
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import Line
 from jobqueue.testing.tags import Tag
-from jobqueue.testing.verdict.fake_effects import calls_to_fakes
 from jobqueue.testing.workers.snapshots import state_of
 
 
