@@ -15,12 +15,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from jobqueue.testing.auto.flattening import content
-from jobqueue.testing.outside.effects import Effect, Fields, Outcome
+from jobqueue.testing.outside.effects import FILE, Effect, Fields, Outcome
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
-
-FILE = "file"
-"""The subject of all steps and effects on files."""
 
 
 class _PathState(NamedTuple):

@@ -17,8 +17,7 @@ from typing import Any, Self
 
 from jobqueue.testing.auto.databases.database import Database, scratch_problem, watch_tables
 from jobqueue.testing.auto.databases.own_connection import OwnConnection
-from jobqueue.testing.auto.databases.sql import first_word
-from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of
+from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of, first_word
 from jobqueue.testing.databases.locks import is_lock_error, retry_while_locked
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import Testbed

@@ -4,13 +4,13 @@ connections.py wraps each connection from `trial.connect` in an `Engine`. There 
 psycopg, which are recognized by name, so that no driver is imported. Any other driver gets the base class.
 """
 
+import re
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext, suppress
 from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakSet
 
-from jobqueue.testing.auto.databases.sql import first_word
 from jobqueue.testing.databases.locks import NO_WAIT, POSTGRES, SQLITE, in_savepoint, is_lock_error
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.workers.fault_errors import FaultErrors
@@ -234,3 +234,9 @@ def engine_of(connection: object) -> Engine:
     if "psycopg" in drivers:
         return Postgres(connection)
     return Engine(connection)
+
+
+def first_word(sql: str) -> str:
+    """Return an SQL statement's first word in uppercase, even if that word is in a comment."""
+    match = re.search(r"\w+", sql)
+    return match[0].upper() if match else ""

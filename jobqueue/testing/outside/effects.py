@@ -16,6 +16,7 @@ Fields = dict[str, object]
 LABEL = ""
 """The name under which an effect's label is compared, beside its fields."""
 
+FILE = "file"
 MAIL = "mail"
 TIMEOUT = "timeout"
 """The field that says that a key expires."""

@@ -19,6 +19,7 @@ from types import FrameType
 from typing import Any
 
 from jobqueue.testing.auto import saved_files
+from jobqueue.testing.outside.effects import FILE
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
 from jobqueue.testing.outside.unwatched_io import notice
@@ -127,7 +128,7 @@ def file_step(
     can't raise an error.
     """
     faults = (CRASH, ZOMBIE) if errors is None else (CRASH, ERROR, ZOMBIE)
-    return testbed.step(name, words, errors or FaultErrors(), subject=saved_files.FILE, faults=faults)
+    return testbed.step(name, words, errors or FaultErrors(), subject=FILE, faults=faults)
 
 
 def os_error(code: int, *details: object) -> OSError:

@@ -16,6 +16,7 @@ from itertools import product
 from pathlib import PurePath
 
 from jobqueue.testing.outside.effects import Effect
+from jobqueue.testing.story import Line
 
 
 def matches_ignore(ignore: tuple[str, ...], *names: str) -> bool:
@@ -62,6 +63,19 @@ def ignore_patterns(effect: Effect, field_names: Iterable[str] = ()) -> tuple[st
         return tuple(f"{subject}.{name}" for name in field_names)
     is_request = effect.label.startswith("/")
     return (subject + _replace_numbers_with_stars(effect.label),) if is_request else (subject,)
+
+
+def endpoint_pattern(line: Line) -> str:
+    """Return an `ignore` pattern for a request's method, host and path, with `*` for numeric ids.
+
+    A pattern for the whole host would hide the job's other requests too.
+    """
+    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", request_path(line))
+
+
+def request_path(request: Line) -> str:
+    """Return the URL path of a request step, such as "/charges" for "POST bank.test/charges?a=1"."""
+    return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]
 
 
 def _replace_numbers_with_stars(label: str) -> str:

@@ -8,8 +8,9 @@ difference_cures.py.
 
 from collections import Counter
 
-from jobqueue.testing.auto.verdict.difference_cures import cures_for_differences, endpoint_pattern
+from jobqueue.testing.auto.verdict.difference_cures import cures_for_differences
 from jobqueue.testing.outside.effects import MAIL
+from jobqueue.testing.outside.ignoring import endpoint_pattern
 from jobqueue.testing.story import COMPLETES, CRASH, ERROR, LOST_REPLY, SUB_TASK, UNAVAILABLE, Line, Story
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.verdict.advice import advice, caught, completed_after, given_up, if_intended, named

@@ -11,10 +11,9 @@ from collections import Counter
 from typing import NamedTuple
 
 from jobqueue.testing import guesses
-from jobqueue.testing.auto.verdict.fake_effects import calls_to_fakes
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.testbed import Testbed
-from jobqueue.testing.story import Line
+from jobqueue.testing.story import ERROR, Line
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.workers.snapshots import state_of
 
@@ -117,6 +116,14 @@ class UncheckedCalls:
             f"difference does no harm, {alternative}."
         )
         del self._unchecked[call.name]
+
+
+def calls_to_fakes(testbed: Testbed) -> list[Line]:
+    """Return a run's calls that reached one of the test's fakes.
+
+    Calls that got an injected error never reached the fake, and are left out.
+    """
+    return [line for line in testbed.story.lines if line.fake and line.fault != ERROR]
 
 
 def _list_calls_to_unread_fakes(testbed: Testbed, calls: list[Line]) -> list[Line]:

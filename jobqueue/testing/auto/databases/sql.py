@@ -63,15 +63,6 @@ def parsed(sql: str) -> Statement:
     return Statement(verb, target["table"] if target else "", writes=not only_reads)
 
 
-def first_word(sql: str) -> str:
-    """Return an SQL statement's first word in uppercase.
-
-    Unlike `parsed`, this doesn't skip comments.
-    """
-    match = re.search(r"\w+", sql)
-    return match[0].upper() if match else ""
-
-
 def update_tags(sql: str) -> Iterator[str]:
     """Yield the tags that say whether an UPDATE sets several columns, and whether it computes a value.
 

@@ -12,11 +12,10 @@ service say why: one took effect twice, or overwrote another job's change. The r
     idioms      how the ORM that made a step writes each fix, such as "get_or_create" for Django
 """
 
-import re
-
 from jobqueue.testing.auto.verdict import mails
 from jobqueue.testing.auto.verdict.shared_tokens import DISAGREES
 from jobqueue.testing.outside.effects import MAIL, TIMEOUT
+from jobqueue.testing.outside.ignoring import endpoint_pattern, request_path
 from jobqueue.testing.story import OVERLAP, ZOMBIE, Difference, Line, Story, faults_of
 from jobqueue.testing.tags import Tag
 from jobqueue.testing.verdict.advice import named
@@ -122,7 +121,7 @@ def _advise_on_duplicate(
     on_this_path = [
         step
         for step in repeated
-        if Tag.HTTP in step.tags and f" {_parse_request_path(step)} " in f"{difference.words} "
+        if Tag.HTTP in step.tags and f" {request_path(step)} " in f"{difference.words} "
     ]
     step = on_this_path[0] if on_this_path else repeated[0]
     return [_advise_on_repeated_step(step, first_of[step], difference)]
@@ -170,16 +169,3 @@ def _advise_on_repeated_step(step: Line, first: Line, difference: Difference) ->
     else:
         message = f"{start}. A retry can't know how far the previous attempt got."
     return message
-
-
-def endpoint_pattern(line: Line) -> str:
-    """Return an `ignore` pattern for a request's method, host and path, with `*` for numeric ids.
-
-    A pattern for the whole host would hide the job's other requests too.
-    """
-    return line.subject + re.sub(r"/\d+(?=/|$)", "/*", _parse_request_path(line))
-
-
-def _parse_request_path(request: Line) -> str:
-    """Return the URL path of a request step, such as "/charges" for "POST bank.test/charges?a=1"."""
-    return re.split(r"[? ]", request.words.removeprefix(request.subject))[0]

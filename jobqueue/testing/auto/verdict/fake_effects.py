@@ -9,15 +9,8 @@ from jobqueue.testing.auto.keys import FirstUses, warn_of_possible_reuse
 from jobqueue.testing.outside.effects import Effect
 from jobqueue.testing.outside.ignoring import matches_ignore
 from jobqueue.testing.outside.testbed import Testbed
-from jobqueue.testing.story import ERROR, Line
-
-
-def calls_to_fakes(testbed: Testbed) -> list[Line]:
-    """Return a run's calls that reached one of the test's fakes.
-
-    Calls that got an injected error never reached the fake, and are left out.
-    """
-    return [line for line in testbed.story.lines if line.fake and line.fault != ERROR]
+from jobqueue.testing.story import Line
+from jobqueue.testing.verdict.fakes import calls_to_fakes
 
 
 def effects_on_fakes(testbed: Testbed, *, asserts: bool) -> list[Effect]:

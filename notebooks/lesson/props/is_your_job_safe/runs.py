@@ -87,7 +87,7 @@ def connect_with_notes(file: Path, notes: dict["Line", list[str]]) -> "Connectio
     """Open a connection that fills `notes` with the verb of each `execute`, and what it changed or found."""
     import sqlite3  # noqa: PLC0415 - see above
 
-    from jobqueue.testing.auto.databases.sql import first_word  # noqa: PLC0415 - see above
+    from jobqueue.testing.databases.engines import first_word  # noqa: PLC0415 - see above
     from jobqueue.testing.workers.attempt import running_attempt  # noqa: PLC0415 - see above
 
     effects: list[str] = []
