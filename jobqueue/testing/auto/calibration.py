@@ -67,15 +67,16 @@ def _build_judge_from_runs(runner: Runner, first: Run, second: Run, shifted: Out
     job can fetch an access token in the first run and keep it for the later ones.
     """
     play = partial(_play_without_fault, runner)
+    new_judge = partial(Judge, plain=second.story, play=play, findings=runner.findings)
     try:
-        return Judge([second.outcome, first.outcome, shifted], play, runner.findings)
+        return new_judge([second.outcome, first.outcome, shifted])
     except CrashTestError as error:
         extra_steps = _list_extra_effect_steps(first.story, second.story)
         first_only_did_more = extra_steps and not _list_extra_effect_steps(second.story, first.story)
         if not first_only_did_more or not second.outcome.effects:
             raise
         try:
-            judge = Judge([second.outcome, play(RunOptions(), shift_seconds=0), shifted], play, runner.findings)
+            judge = new_judge([second.outcome, play(RunOptions(), shift_seconds=0), shifted])
         except CrashTestError:
             raise error from None
 

@@ -3,12 +3,11 @@
 report.py calls `advice_for`. `cures` tries a list of rules. Each looks for one known mistake in the steps,
 mostly by their tags (tags.py), and returns its advice, or an empty list if it doesn't apply. To add a rule,
 write such a function and put it into that list. The rules for a single wrong effect are in
-difference_cures.py.
+auto/verdict/difference_cures.py, and their advice arrives in `story.cures`.
 """
 
 from collections import Counter
 
-from jobqueue.testing.auto.verdict.difference_cures import cures_for_differences
 from jobqueue.testing.outside.effects import MAIL
 from jobqueue.testing.outside.ignoring import endpoint_pattern
 from jobqueue.testing.story import COMPLETES, CRASH, ERROR, LOST_REPLY, SUB_TASK, UNAVAILABLE, Line, Story
@@ -49,7 +48,7 @@ def cures(story: Story, plain: Story) -> list[str]:
         _advise_on_ignored_503(story)
         or _advise_on_early_sub_task(story)
         or _advise_on_sub_task_arguments(story, plain)
-        or cures_for_differences(story, plain)
+        or story.cures
         or _advise_on_skipped_effect(story, plain)
         or caught(story)
         or given_up(story)

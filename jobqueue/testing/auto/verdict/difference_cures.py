@@ -2,7 +2,7 @@
 
 A difference (differences.py) says what is wrong, such as an extra row in "orders". The steps on that table or
 service say why: one took effect twice, or overwrote another job's change. The rules read the steps' tags
-(tags.py). Each returns a list with its advice, or an empty one if it doesn't apply. cures.py calls them.
+(tags.py). Each returns a list with its advice, or an empty one if it doesn't apply. judge.py calls them.
 
     story       the record of one run; its `plan` has the faults that were injected
     step        a job's watched call, as a `Line`. `words` is its text in a report, `subject` its table or

@@ -15,6 +15,7 @@ from typing import Protocol
 
 from jobqueue.testing.auto.verdict import mails
 from jobqueue.testing.auto.verdict.comparison import Reference
+from jobqueue.testing.auto.verdict.difference_cures import cures_for_differences
 from jobqueue.testing.outside.effects import MAIL, Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.testbed import RunOptions
@@ -44,8 +45,9 @@ class Judge:
         subjects: the tables and services that a run without faults changes.
     """
 
-    def __init__(self, runs: list[Outcome], play: Play, findings: Findings) -> None:
+    def __init__(self, runs: list[Outcome], plain: Story, play: Play, findings: Findings) -> None:
         self._runs = runs
+        self._plain = plain  # the steps of a run without faults
         self._play_without_fault = play
         self._findings = findings
         self._reference = Reference(runs)
@@ -71,7 +73,7 @@ class Judge:
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
         """Compare a run's effects with the expected ones, and record any mismatch in `story`.
 
-        A mismatch sets `story.differences`, and `story.failure` unless that is already set.
+        A mismatch sets `story.differences` and `story.cures`, and `story.failure` unless that is already set.
 
         Args:
             story: a run with faults.
@@ -88,6 +90,7 @@ class Judge:
                 return
 
         story.differences = differences
+        story.cures = cures_for_differences(story, self._plain)
         if story.failure is None:
             story.failure = AssertionError(_build_failure_message(differences))
 
