@@ -12,22 +12,21 @@ exploration.py then injects faults at its steps.
 """
 
 from collections import Counter
+from collections.abc import Callable
 
-from jobqueue.testing.auto.calibration import build_judge
 from jobqueue.testing.outside import chance
-from jobqueue.testing.player import Player, Run
+from jobqueue.testing.player import JudgeRun, Player, Run
 from jobqueue.testing.story import CrashTestError, UnwatchedError
 from jobqueue.testing.workers.run_queue import NeverCompletesError
 
 __tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
 
-def play_baseline(player: Player) -> Run:
+def play_baseline(player: Player, build_judge: Callable[[Run, Run], JudgeRun] | None) -> Run:
     """Run the test without faults, prepare `player` for the runs with faults, and return the run.
 
     Raise an error if the test fails without a fault, makes no step, or isn't deterministic.
     """
-    runner = player.runner
     auto = player.findings.auto
 
     first = _play_without_fault(player)
@@ -35,11 +34,11 @@ def play_baseline(player: Player) -> Run:
     plain = _play_without_fault(player, probes=True) if auto else first
     if not plain.story.steps:
         raise _build_no_steps_error(player)
-    if auto:
-        player.judge = build_judge(runner, first, plain)
+    if build_judge is not None:
+        player.judge = build_judge(first, plain)
     player.confirm(plain.story, probes=not auto)  # probing is slow, so only one run does it
 
-    runner.usual_calls = Counter(step.name for step in plain.story.steps)
+    player.runner.usual_calls = Counter(step.name for step in plain.story.steps)
     return plain
 
 

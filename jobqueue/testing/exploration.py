@@ -9,14 +9,13 @@ story.py explains plans, points and moves. search.py calls `Search.run`, or `Sea
 """
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
-from jobqueue.testing.auto import midnight
 from jobqueue.testing.baseline import play_baseline
-from jobqueue.testing.player import Player, Run
+from jobqueue.testing.player import JudgeRun, Player, Run
 from jobqueue.testing.report import Bounds, Report
 from jobqueue.testing.story import (
     CRASH,
@@ -51,19 +50,30 @@ class _CandidatePlan(NamedTuple):
 
 
 class Search:
-    """A breadth-first search for a plan of faults that makes one test fail."""
+    """A breadth-first search for a plan of faults that makes one test fail.
 
-    def __init__(self, player: Player, bounds: Bounds) -> None:
+    With `auto`, `build_judge` gets the first two runs, and `check_midnight` tries a retry on the next day.
+    """
+
+    def __init__(
+        self,
+        player: Player,
+        bounds: Bounds,
+        build_judge: Callable[[Run, Run], JudgeRun] | None = None,
+        check_midnight: Callable[[Story], None] = lambda _: None,
+    ) -> None:
         self.player = player
         self.bounds = bounds
         self.name = player.name
+        self._build_judge = build_judge
+        self._check_midnight = check_midnight
 
     def run(self) -> Report:
         """Run the test with every plan of faults within the bounds, and return the report.
 
         After a failure, the search skips plans with the same kinds of fault and continues with the others.
         """
-        baseline = play_baseline(self.player)
+        baseline = play_baseline(self.player, self._build_judge)
         plain = baseline.story
         if plain.harm:  # so there is nothing to search
             return self._build_unsafe_baseline_report(plain)
@@ -94,7 +104,7 @@ class Search:
             )
         self._try_other_exception_classes(plain, failed)
         if not failed and CRASH in self.bounds.faults and self.player.findings.reads_clock_at:
-            midnight.check(self.player.runner, plain)
+            self._check_midnight(plain)
         return self._build_report(plain, list(failed.values()), tried)
 
     def _play_plan(self, plan: Plan, expected_points: list[Point]) -> Run:
@@ -134,7 +144,7 @@ class Search:
         An error that the real call has to raise, such as SQLite's "database is locked", is left out with a
         warning if the call succeeds.
         """
-        plain = play_baseline(self.player).story
+        plain = play_baseline(self.player, self._build_judge).story
         run = self.player.play(plan)
         if not run.fits_plan():
             raise CrashTestError(

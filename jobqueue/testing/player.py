@@ -12,22 +12,21 @@ of a run without faults. A run that passed can still add warnings to the finding
     auto      `crash_test(auto=True)`: libraries can do real I/O, and their effects are compared
 """
 
+from collections.abc import Callable
 from contextlib import nullcontext
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from jobqueue.arguments import error_text
 from jobqueue.testing.outside import chance, process_id
 from jobqueue.testing.outside.effects import Outcome
-from jobqueue.testing.outside.probe import probe, probe_io
+from jobqueue.testing.outside.probe import probe_io
 from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CrashTestError, Plan, Story
 from jobqueue.testing.story_table import story_text
 from jobqueue.testing.verdict import doubts
+from jobqueue.testing.workers.attempt import Profile
 from jobqueue.testing.workers.run_queue import NeverCompletesError
-
-if TYPE_CHECKING:
-    from jobqueue.testing.auto.verdict.judge import Judge
 
 __tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
@@ -58,21 +57,27 @@ class Run(NamedTuple):
         return all(index < len(points) and move in points[index].moves for index, move in self.story.plan)
 
 
+JudgeRun = Callable[[Story, Outcome, list[int]], None]
+"""Compares a run's effects with the expected ones, given the numbers of its jobs that run only once."""
+
+
 class Player:
     """Runs the test with a given plan of faults, and decides whether each run passed.
 
     Args:
         runner: calls the test.
+        probe: the profile function for the runs in which every call is inspected.
 
     Attributes:
         judge: with `auto`, compares each run's effects. baseline.py sets it after the first runs.
     """
 
-    def __init__(self, runner: Runner) -> None:
+    def __init__(self, runner: Runner, probe: Profile) -> None:
         self.runner = runner
         self.name = runner.name
         self.findings = runner.findings
-        self.judge: Judge | None = None
+        self.judge: JudgeRun | None = None
+        self._probe = probe
 
     def play(self, plan: Plan, *, records_details: bool = False, probes: bool = False) -> Run:
         """Run the test function once with the faults in `plan`, and check the result.
@@ -84,7 +89,7 @@ class Player:
         testbed = self.runner.new_testbed(plan, RunOptions(), records_details=records_details or findings.auto)
         # Only the probe can tell whether the job uses a library that lacks a hook.
         if probes or (findings.missing_hooks and findings.auto):
-            testbed.delivery.profile = probe  # each worker's thread passes it to `sys.setprofile`
+            testbed.delivery.profile = self._probe  # each worker's thread passes it to `sys.setprofile`
         elif not (findings.auto and plan):  # too slow for all runs of an ORM, which makes many calls
             testbed.delivery.profile = probe_io
         with chance.noticed(findings) if probes else nullcontext():
@@ -101,7 +106,7 @@ class Player:
         story = testbed.story
         jobs_finished = testbed.has_outcome and not isinstance(story.failure, NeverCompletesError)
         if self.judge is not None and jobs_finished:
-            self.judge.judge(story, outcome, testbed.producers)  # it sets `story.failure` if effects differ
+            self.judge(story, outcome, testbed.producers)  # it sets `story.failure` if effects differ
         if testbed.has_faults and story.harm and story.failure is None:
             story.failure = AssertionError(story.harm)
         self._check_process_id_use(testbed)

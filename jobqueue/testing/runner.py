@@ -7,27 +7,21 @@ search.py creates one `Runner` for a search. A run takes two calls:
     testbed = runner.new_testbed(plan)   # a new queue and new workers, with the faults to inject
     outcome = runner.run(testbed)        # `testbed.story` then has the steps, and the test's error if it failed
 
-player.py does that for the runs that are judged, and midnight.py for those on another date.
+player.py does that for the runs that are judged. auto/runner.py has the subclass for `auto`.
 
 A *search* is all runs of one crash test, and its `Findings` has the settings and the warnings that they share.
 A `Testbed` holds the state of one run, and undoes that run's writes. A *step* is a job's watched call. `auto`
 is `crash_test(auto=True)`, in which a run's *effects*, such as its rows and emails, go into an `Outcome`.
 """
 
-import time
 from collections.abc import Callable
 from contextlib import ExitStack
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from jobqueue.testing.auto import file_writes
-from jobqueue.testing.auto.story_time import StoryTime
-from jobqueue.testing.auto.verdict.fake_effects import effects_on_fakes
 from jobqueue.testing.outside import chance, guards, log_locks, signals
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
-from jobqueue.testing.outside.ignoring import without_ignored
 from jobqueue.testing.outside.testbed import RunOptions, Testbed
 from jobqueue.testing.story import CrashTestError, Plan, Story
 from jobqueue.testing.story_table import story_text
@@ -56,7 +50,6 @@ class Runner:
 
     Attributes:
         usual_calls: how often each call occurs without a fault. None until baseline.py has counted them.
-        clocks: with `auto`, the patched clocks that a job reads.
         unchecked_calls: what the runs so far have shown about the test's fakes.
     """
 
@@ -67,7 +60,6 @@ class Runner:
         self.findings = hooks.findings
         self.asserts = asserts
         self.usual_calls: Counter[str] | None = None
-        self.clocks = StoryTime(hooks) if hooks.auto else None
         self.unchecked_calls = UncheckedCalls(asserts=asserts)
         self._body = body
         self._hang_millis = hang_millis
@@ -76,7 +68,6 @@ class Runner:
         # These patch the whole process. `Hooks.installed` undoes them when the search ends.
         self.findings.cleanup.enter_context(garbage.collector_off(is_hit_by_fault))
         guards.install(hooks)
-        file_writes.install(hooks)
         signals.install(hooks)
         log_locks.install(hooks)
         chance.install(hooks)
@@ -96,17 +87,9 @@ class Runner:
         delivery = Delivery(Story(plan), self.usual_calls, self._hang_millis, records_details=records_details)
         return Testbed(delivery, findings or self.findings, options)
 
-    def run(self, testbed: Testbed, shift_seconds: int = 0) -> Outcome:
-        """Call the test function once, with the clock set ahead by `shift_seconds`.
-
-        With `crash_test(auto=True)`, return the run's effects. Otherwise the returned `Outcome` is empty.
-        """
+    def run(self, testbed: Testbed) -> Outcome:
+        """Call the test function once, and return the testbed's `Outcome`, which is empty without `auto`."""
         story = testbed.story
-        started = time.time()
-        if self.clocks is not None:
-            self.clocks.shift_seconds = shift_seconds
-            self.clocks.patch_imported_names()
-
         try:
             self._call_test(testbed)
         except CrashTestError as error:  # there can be no verdict; show how far the run got
@@ -116,18 +99,7 @@ class Runner:
             if not _is_test_failure(error):
                 raise
             story.failure = error
-
-        if not self.findings.auto:
-            return Outcome()
-        simulated_seconds = testbed.delivery.now() / 1000  # how far the queue's clock has moved in this run
-        ended = time.time() + shift_seconds + simulated_seconds
-        effects = testbed.outcome.effects + effects_on_fakes(testbed, asserts=self.asserts)
-        return replace(
-            testbed.outcome,
-            effects=without_ignored(effects, self.findings.ignore),
-            started=started,
-            ended=ended,
-        )
+        return testbed.outcome
 
     def _call_test(self, testbed: Testbed) -> None:
         # The testbed is restored after the test's connections have closed, and before its folder is deleted.

@@ -2,20 +2,26 @@
 
 Each call of the decorated test installs the libraries' hooks, and searches the plans of faults
 (exploration.py). If a run fails, it raises `UnsafeJobError`. Otherwise it prints what it has covered.
+No other module outside auto/ imports that package.
 """
 
-import functools
 import sys
 import warnings
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import partial, wraps
 from typing import Any
 
 from jobqueue.arguments import check_flag, check_integer
+from jobqueue.testing.auto import midnight
+from jobqueue.testing.auto.calibration import build_judge
 from jobqueue.testing.auto.libraries import LIBRARIES
+from jobqueue.testing.auto.probe import auto_probe
+from jobqueue.testing.auto.runner import AutoRunner
 from jobqueue.testing.exploration import Search
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks import Hooks
+from jobqueue.testing.outside.probe import probe
 from jobqueue.testing.player import Player
 from jobqueue.testing.report import Bounds, Report, UnsafeJobError, in_notebook
 from jobqueue.testing.runner import Runner
@@ -83,7 +89,7 @@ def crash_test(
         plan_to_replay=None if story is None else read_plan(story),
     )
     if test is None:  # written with parentheses, as in `@crash_test(auto=True)`
-        return functools.partial(_decorate_test, options=options)
+        return partial(_decorate_test, options=options)
     return _decorate_test(test, options)
 
 
@@ -99,9 +105,9 @@ class _Options:
 def _decorate_test(test: Callable[..., object], options: _Options) -> Any:
     """Return the function that the test runner calls in place of `test`."""
     users_test = UsersTest(test)
-    make_report = functools.partial(_run_crash_test, users_test, options)
+    make_report = partial(_run_crash_test, users_test, options)
 
-    @functools.wraps(test)
+    @wraps(test)
     def decorated(*args: object, **kwargs: object) -> None:
         try:
             report = make_report(*args, **kwargs)
@@ -124,8 +130,14 @@ def _run_crash_test(test: UsersTest, options: _Options, /, *args: object, **kwar
     body = test.bind(args, kwargs)
     hooks = Hooks(Findings(auto=bounds.auto, ignore=bounds.ignore))
     with hooks.installed(LIBRARIES):
-        runner = Runner(test.name, body, options.hang_millis, hooks, asserts=test.has_assertion())
-        search = Search(Player(runner), bounds)
+        asserts = test.has_assertion()
+        if bounds.auto:
+            runner = AutoRunner(test.name, body, options.hang_millis, hooks, asserts=asserts)
+            player = Player(runner, auto_probe)
+            search = Search(player, bounds, partial(build_judge, runner), partial(midnight.check, runner))
+        else:
+            player = Player(Runner(test.name, body, options.hang_millis, hooks, asserts=asserts), probe)
+            search = Search(player, bounds)
         if options.plan_to_replay is not None:
             return search.replay(options.plan_to_replay)
         return search.run()

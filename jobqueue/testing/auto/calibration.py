@@ -15,14 +15,14 @@ Creating a `Judge` raises `CrashTestError` if the runs that it's given differ.
 from collections import Counter
 from functools import partial
 
+from jobqueue.testing.auto.runner import AutoRunner
 from jobqueue.testing.auto.verdict.comparison import UnsteadyError
 from jobqueue.testing.auto.verdict.judge import SHIFT_SECONDS, Judge
 from jobqueue.testing.outside import chance
 from jobqueue.testing.outside.effects import Outcome
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.testbed import RunOptions
-from jobqueue.testing.player import Run
-from jobqueue.testing.runner import Runner
+from jobqueue.testing.player import JudgeRun, Run
 from jobqueue.testing.story import CrashTestError, Line, Story
 from jobqueue.testing.story_table import story_text
 
@@ -35,8 +35,8 @@ _LEFTOVER_STATE_ADVICE = (
 )
 
 
-def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
-    """Build the `Judge` that compares later runs' effects, from the test's first two runs without faults.
+def build_judge(runner: AutoRunner, first: Run, second: Run) -> JudgeRun:
+    """Return the function that compares later runs' effects, given the test's first two runs without faults.
 
     Raise `CrashTestError` if the runs without faults differ, or if there is nothing to compare.
     """
@@ -53,14 +53,14 @@ def build_judge(runner: Runner, first: Run, second: Run) -> Judge:
         if cause := chance.cause(findings):
             sentences.append(cause)
         raise CrashTestError(f"{' '.join(sentences)}\n\n{story_text(second.story)}") from None
-    return judge
+    return judge.judge
 
 
-def _play_without_fault(runner: Runner, options: RunOptions, shift_seconds: int) -> Outcome:
+def _play_without_fault(runner: AutoRunner, options: RunOptions, shift_seconds: int) -> Outcome:
     return runner.run(runner.new_testbed(plan=(), options=options), shift_seconds)
 
 
-def _build_judge_from_runs(runner: Runner, first: Run, second: Run, shifted: Outcome) -> Judge:
+def _build_judge_from_runs(runner: AutoRunner, first: Run, second: Run, shifted: Outcome) -> Judge:
     """Build a `Judge` that expects the effects of these three runs without faults.
 
     If the runs differ only because the first run did extra work, a new run replaces the first. For example, a

@@ -13,7 +13,6 @@ import io
 import os
 import shutil
 import sys
-import tempfile
 import traceback
 import weakref
 from collections.abc import Callable
@@ -35,15 +34,13 @@ _OPEN_DEFAULTS = {"mode": "r", "buffering": -1, "closefd": True}  # the others a
 
 
 def install(hooks: Hooks) -> None:
-    """With `crash_test(auto=True)`, hook `open` and `flock`."""
-    tempfile.gettempdir()  # its first call writes a file, which mustn't count as a job's write
-    if hooks.auto:
-        hooks.wrap(builtins, "open", _intercept_open, any_thread=True)
-        hooks.wrap(io, "open", _intercept_open, any_thread=True)
-        for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
-            hooks.replace(shutil, shortcut, value=False)  # these copy a file without a `write`
-        with suppress(ImportError):  # Windows has none
-            hooks.wrap(importlib.import_module("fcntl"), "flock", _intercept_flock, any_thread=True)
+    """Hook `open` and `flock`."""
+    hooks.wrap(builtins, "open", _intercept_open, any_thread=True)
+    hooks.wrap(io, "open", _intercept_open, any_thread=True)
+    for shortcut in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE"):
+        hooks.replace(shutil, shortcut, value=False)  # these copy a file without a `write`
+    with suppress(ImportError):  # Windows has none
+        hooks.wrap(importlib.import_module("fcntl"), "flock", _intercept_flock, any_thread=True)
 
 
 def _intercept_open(_testbed: Testbed, real: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:

@@ -14,8 +14,8 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
+from jobqueue.testing.auto.runner import AutoRunner
 from jobqueue.testing.outside.testbed import RunOptions
-from jobqueue.testing.runner import Runner
 from jobqueue.testing.story import CRASH, CrashTestError, Plan, Story
 
 _JUST_BEFORE_SECONDS = 60
@@ -39,7 +39,7 @@ class _DatedRun(NamedTuple):
     effects: Counter[str]
 
 
-def check(runner: Runner, plain: Story) -> None:
+def check(runner: AutoRunner, plain: Story) -> None:
     """Warn if a crashed job has extra effects when midnight passes before its retry.
 
     It's only a warning, because the job may be meant to act once a day.
@@ -68,7 +68,7 @@ def check(runner: Runner, plain: Story) -> None:
 
 
 def _find_midnight_with_same_steps(
-    runner: Runner, plain: Story, zone: datetime.tzinfo | None
+    runner: AutoRunner, plain: Story, zone: datetime.tzinfo | None
 ) -> _Midnight | None:
     """Find a past midnight at which the job makes the same steps as in the run without faults.
 
@@ -102,7 +102,7 @@ def _iter_crash_plans(plain: Story) -> Iterator[Plan]:
             yield ((index, CRASH),)
 
 
-def _list_services_with_extra_effects(runner: Runner, midnight: _Midnight, plan: Plan) -> list[str]:
+def _list_services_with_extra_effects(runner: AutoRunner, midnight: _Midnight, plan: Plan) -> list[str]:
     """Return the tables or services that get extra effects only if midnight passes before the retry."""
     across = _run_test_with_clock_at(runner, midnight.seconds - _JUST_BEFORE_SECONDS, plan)
     if across is None or across.effects <= midnight.usual_effects:
@@ -115,10 +115,9 @@ def _list_services_with_extra_effects(runner: Runner, midnight: _Midnight, plan:
     return list(across.effects - (same_day.effects | midnight.usual_effects))
 
 
-def _run_test_with_clock_at(runner: Runner, start_seconds: float, plan: Plan) -> _DatedRun | None:
+def _run_test_with_clock_at(runner: AutoRunner, start_seconds: float, plan: Plan) -> _DatedRun | None:
     """Run the test with its clock starting at `start_seconds`. Return None if the jobs didn't finish."""
-    if runner.clocks is not None:
-        runner.clocks.patch_calendar()
+    runner.clocks.patch_calendar()
     # This run isn't judged, so its notes and warnings must stay out of the report.
     testbed = runner.new_testbed(plan, RunOptions(), findings=replace(runner.findings, notes={}, warnings={}))
     try:

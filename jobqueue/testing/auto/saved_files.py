@@ -1,6 +1,6 @@
 """Saves what is at a path before a run changes it, to report the jobs' effects and to restore it afterwards.
 
-files.py calls `save` just before each change. When the jobs have ended, each path that differs from before
+`save` is called just before each change. When the jobs have ended, each path that differs from before
 them gives effects, such as `Effect("file", "/tmp/out.csv", {"line": "17,paid"})` for each line of a text.
 
 A *run* is one call of the test, and `testbed` holds its state. A *site* is the source line of a call, such as
@@ -8,16 +8,21 @@ A *run* is one call of the test, and `testbed` holds its state. A *site* is the 
 if a crashed worker leaves it behind.
 """
 
+import inspect
 import stat
 from collections.abc import Iterable
 from contextlib import suppress
+from itertools import product
 from pathlib import Path
+from types import FrameType
 from typing import NamedTuple
 
 from jobqueue.testing.auto.flattening import content
 from jobqueue.testing.outside.effects import FILE, Effect, Fields, Outcome
+from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.attempt import in_job
+from jobqueue.testing.workers.call_sites import is_users, users_line
 
 
 class _PathState(NamedTuple):
@@ -40,8 +45,8 @@ class _StateBeforeJobs(NamedTuple):
     site: str
 
 
-def save(testbed: Testbed, paths: Iterable[Path], site: str) -> None:
-    """Save the contents of these paths before the call at the source line `site` changes them."""
+def save(testbed: Testbed, event: str, paths: list[Path]) -> None:
+    """Save the paths that an audit event is about to change, with all that is in a moved or deleted folder."""
 
     def create_saved_files() -> _SavedFiles:
         saved = _SavedFiles()
@@ -49,8 +54,25 @@ def save(testbed: Testbed, paths: Iterable[Path], site: str) -> None:
         testbed.undo_later(saved.restore)  # called at the end of the run
         return saved
 
-    saved_files = testbed.per_run(FILE, create_saved_files)  # only a run's first call creates it
-    saved_files.save_paths(paths, site)
+    site = _format_call_site(inspect.currentframe()) if event == "open" else ""
+    with hooks_off():
+        if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
+            contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
+            paths = [*paths, *(folder / path for folder, path in product(paths, contents))]
+        saved_files = testbed.per_run(FILE, create_saved_files)  # only a run's first call creates it
+        saved_files.save_paths(paths, site)
+
+
+def _format_call_site(frame: FrameType | None) -> str:
+    """Return a string that identifies a call by the user's source line and the libraries' line numbers.
+
+    One line of the user's can make a library create both a temporary file and a lasting one.
+    """
+    lines = []
+    while frame is not None and not is_users(frame.f_code.co_filename):
+        lines.append(frame.f_lineno)
+        frame = frame.f_back
+    return f"{users_line(frame)} {lines}"
 
 
 class _SavedFiles:

@@ -1,7 +1,7 @@
 """Makes a job's clocks follow simulated time if `auto` is on, so that its locks expire without a delay.
 
 A story is one run of the test, and its simulated time is `Delivery.now()`: milliseconds that jump ahead when a
-lease expires or a retry backs off. A patched clock returns the real time plus that. runner.py creates one
+lease expires or a retry backs off. A patched clock returns the real time plus that. auto/runner.py creates one
 `StoryTime` for each search.
 
 The functions of `time` are replaced in their module. The module `datetime` stays as it is. Instead, a user's
@@ -90,7 +90,7 @@ class StoryTime:
         """Replace a function in `time` with one that calls `clock(testbed, real, *args)` during a run."""
         real = getattr(time, name)
 
-        def read_clock(*args: Any) -> Any:  # probe.py checks for this function name
+        def read_clock(*args: Any) -> Any:  # auto/probe.py checks for this function name
             return real(*args) if Testbed.active is None else clock(Testbed.active, real, *args)
 
         self._stand_ins_by_id[id(real)] = read_clock

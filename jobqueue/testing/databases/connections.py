@@ -15,8 +15,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Self
 
-from jobqueue.testing.auto.databases.database import Database, scratch_problem, watch_tables
-from jobqueue.testing.auto.databases.own_connection import OwnConnection
 from jobqueue.testing.databases.engines import Engine, Sqlite, engine_of, first_word
 from jobqueue.testing.databases.locks import is_lock_error, retry_while_locked
 from jobqueue.testing.outside.hooks_off import hooks_off
@@ -43,11 +41,7 @@ def open_connection(
     attempt = stepping_attempt.get()
     with hooks_off():
         engine = engine_of(connect())
-    if testbed.auto:
-        tables = watch_tables(testbed, _build_database_record(engine, connect))
-        tables.changes_unseen = True  # these connections don't report a CREATE TABLE
-        if testbed.options.uses_unusual_ids and attempt:
-            engine.rewrite_sql = tables.with_unusual_id
+    testbed.watch_rows(engine, connect)
 
     if attempt is None:
         tests_cleanup.callback(engine.close)
@@ -57,18 +51,6 @@ def open_connection(
             engine.turn_lock_waits_off()
     tries_variants = testbed.auto and watcher.errors == FaultErrors()  # the test names no error with `raises`
     return Connection(engine.connection, Session(engine, name, watcher, tries_variants=tries_variants))
-
-
-def _build_database_record(engine: Engine, connect: Callable[[], Any]) -> Database:
-    """Build the `Database` record with which the crash test compares and restores a connection's data."""
-    with hooks_off():
-        vendor, name = engine.database_name()
-    return Database(
-        vendor,
-        address=(vendor, name),
-        problem=scratch_problem(vendor, name),
-        connect=partial(OwnConnection, connect),
-    )
 
 
 class Session:

@@ -1,9 +1,9 @@
 """Turns a job's file operations into steps, such as opening for writing, renaming and deleting.
 
 guards.py passes Python's audit events to `audit`, just before each operation happens. A fault that is raised
-there prevents the operation. With `auto`, saved_files.py first saves the paths that will change, also for the
-test's own operations. Without `auto`, nothing is restored, so a job can only change what is in `trial.folder`.
-The writes to an open file are in file_writes.py.
+there prevents the operation. With `auto`, auto/saved_files.py first saves the paths that will change, also for
+the test's own operations. Without `auto`, nothing is restored, so a job can only change what is in
+`trial.folder`. The writes to an open file are in auto/file_writes.py.
 """
 
 import errno
@@ -13,19 +13,16 @@ import os
 import sys
 import traceback
 from contextlib import AbstractContextManager
-from itertools import product
 from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from jobqueue.testing.auto import saved_files
 from jobqueue.testing.outside.effects import FILE
-from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import WATCH_IT, Testbed
 from jobqueue.testing.outside.unwatched_io import notice
 from jobqueue.testing.story import CRASH, ERROR, ZOMBIE, Line
 from jobqueue.testing.workers.attempt import in_job
-from jobqueue.testing.workers.call_sites import OWN_IO, called_through, is_users, users_line
+from jobqueue.testing.workers.call_sites import OWN_IO, called_through
 from jobqueue.testing.workers.fault_errors import FaultErrors
 
 EVENTS = {
@@ -74,7 +71,7 @@ def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
 
     # Making a folder twice does no harm, and `tempfile` also cleans up whenever the garbage collector runs.
     if event == "os.mkdir" or (event != "open" and called_through(frame, ("tempfile.",))):
-        _save_paths_for_undo(testbed, event, paths)
+        testbed.save_paths(event, paths)
         return
 
     verb = event.rpartition(".")[2]
@@ -82,7 +79,7 @@ def audit(testbed: Testbed, event: str, args: tuple[Any, ...]) -> None:
     errors = None if _is_rmtree_ignoring_errors(event, frame) else _build_fault_errors(event, args)
     with file_step(testbed, f"{verb} file", call_text, errors) as line:
         line.changed = event != "open" or not paths[0].exists()
-        _save_paths_for_undo(testbed, event, paths)
+        testbed.save_paths(event, paths)
 
 
 def keep_in_folder(testbed: Testbed, path: Path) -> bool:
@@ -172,31 +169,3 @@ def notice_write(testbed: Testbed, file: io.IOBase, frame: FrameType | None) -> 
         keep_in_folder(testbed, path.resolve())
     elif not called_through(frame, ("tempfile.",)):
         notice(testbed, "writes to an open file", "Open the file inside the job.")
-
-
-def _save_paths_for_undo(testbed: Testbed, event: str, paths: list[Path]) -> None:
-    """Save the contents of these paths so that they can be restored after the run.
-
-    That includes everything inside a folder that is moved or deleted. Nothing is saved without
-    `crash_test(auto=True)`.
-    """
-    if not testbed.auto:
-        return
-    site = _format_call_site(inspect.currentframe()) if event == "open" else ""
-    with hooks_off():
-        if event in {"os.rename", "shutil.rmtree"} and paths[0].is_dir():
-            contents = [path.relative_to(paths[0]) for path in paths[0].rglob("*")]
-            paths = [*paths, *(folder / path for folder, path in product(paths, contents))]
-        saved_files.save(testbed, paths, site)
-
-
-def _format_call_site(frame: FrameType | None) -> str:
-    """Return a string that identifies a call by the user's source line and the libraries' line numbers.
-
-    One line of the user's can make a library create both a temporary file and a lasting one.
-    """
-    lines = []
-    while frame is not None and not is_users(frame.f_code.co_filename):
-        lines.append(frame.f_lineno)
-        frame = frame.f_back
-    return f"{users_line(frame)} {lines}"

@@ -38,7 +38,7 @@ class Findings:
     task_errors: dict[str, CrashTestError] = field(default_factory=dict)
     """Without `auto`: the error for each task that fails even without a fault, by the task's name."""
 
-    # -- noticed by probe.py, which looks at the calls that a job makes
+    # -- noticed by probe.py and auto/probe.py, which look at the calls that a job makes
     lines_run: set[str] = field(default_factory=set)
     """The user's lines that made any call."""
     asks_for_pid: bool = False

@@ -13,6 +13,7 @@ runner.py installs these guards once for each crash test. `Testbed.active` is th
 
 import os
 import sys
+import tempfile
 from collections.abc import Callable
 from functools import cache
 from typing import Any
@@ -47,6 +48,7 @@ _AUDITED = {*_EVENTS, *files.EVENTS, *sockets.EVENTS}
 
 def install(hooks: Hooks) -> None:
     """Install the audit hook and the wrappers that detect sockets, threads, thread pools and mocks."""
+    tempfile.gettempdir()  # its first call writes a file, which mustn't count as a job's write
     _add_audit_hook()
     sockets.install(hooks, _handle_audit_event)
     thread_guards.install(hooks)

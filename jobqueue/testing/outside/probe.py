@@ -3,12 +3,11 @@
 It's slow, so player.py usually turns it on for only one run, without a fault. Python then calls `probe` at each
 call and return in a worker's thread. It looks for:
 
-- a job's line that reads the clock or makes a random value;
 - I/O in C code, such as a database driver's;
-- a fake that the test doesn't watch (unwatched_fakes.py);
+- a job that asks for its process id (process_id.py);
 - a library without working hooks (unhooked_libraries.py).
 
-`probe_io` looks only for the I/O, which is fast enough for the other runs.
+`probe_io` looks only for the I/O, which is fast enough for the other runs. auto/probe.py looks for more.
 """
 
 import io
@@ -19,13 +18,11 @@ from types import BuiltinFunctionType, FrameType, MethodDescriptorType
 from typing import Any
 
 from jobqueue.testing import guesses
-from jobqueue.testing.auto import unwatched_fakes
 from jobqueue.testing.outside import files, unhooked_libraries
 from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.outside.unwatched_io import USE_CONNECT, notice
-from jobqueue.testing.workers.attempt import calls_are_steps
-from jobqueue.testing.workers.call_sites import is_users, place
+from jobqueue.testing.workers.call_sites import is_users
 
 
 def probe(frame: FrameType, event: str, function: Any) -> None:
@@ -37,13 +34,14 @@ def probe(frame: FrameType, event: str, function: Any) -> None:
     if not hooks_are_on() or (testbed := Testbed.active) is None:
         return
     if event == "call":
-        _on_python_call(testbed, frame)
+        unhooked_libraries.entered(testbed, frame)
     elif event == "c_call":
-        _on_c_call(testbed, frame, function)
+        if function is os.getpid:
+            module = str(frame.f_globals.get("__name__"))
+            if guesses.LOCK_MODULE.search(module) or is_users(frame.f_code.co_filename):
+                testbed.findings.asks_for_pid = True
         probe_io(frame, event, function)
     elif event == "return":
-        if is_users(frame.f_code.co_filename):
-            unwatched_fakes.left(testbed, frame)
         unhooked_libraries.left(testbed, frame)
 
 
@@ -76,53 +74,6 @@ def probe_work(frame: FrameType | None, work: Any, *args: Any) -> None:
             probe_work(frame, *args)
         else:
             probe_io(frame, "c_call", work)
-
-
-def _on_python_call(testbed: Testbed, frame: FrameType) -> None:
-    caller = frame.f_back
-    if caller is not None and is_users(caller.f_code.co_filename):
-        testbed.findings.lines_run.add(place(caller))
-        if _is_job_code_in_auto_mode(testbed) and not _record_clock_or_random_call(
-            testbed, caller, frame.f_code.co_name
-        ):
-            unwatched_fakes.entered(testbed, frame, caller)
-    unhooked_libraries.entered(testbed, frame)
-
-
-def _on_c_call(testbed: Testbed, caller: FrameType, function: Any) -> None:
-    if is_users(caller.f_code.co_filename):
-        testbed.findings.lines_run.add(place(caller))
-        if _is_job_code_in_auto_mode(testbed) and not _record_clock_or_random_call(
-            testbed, caller, function.__name__
-        ):
-            unwatched_fakes.calls_builtin(testbed, caller, function)
-    if function is os.getpid:
-        module = str(caller.f_globals.get("__name__"))
-        if guesses.LOCK_MODULE.search(module) or is_users(caller.f_code.co_filename):
-            testbed.findings.asks_for_pid = True
-
-
-def _is_job_code_in_auto_mode(testbed: Testbed) -> bool:
-    """Return whether a job's own code is running, outside any watched call.
-
-    The result is always False without `crash_test(auto=True)`.
-    """
-    return testbed.auto and calls_are_steps()
-
-
-def _record_clock_or_random_call(testbed: Testbed, caller: FrameType, function_name: str) -> bool:
-    """Record the calling line if a function's name suggests that it reads the clock or is random.
-
-    Return whether the line was recorded.
-    """
-    findings = testbed.findings
-    if function_name in guesses.CLOCK_FUNCTIONS or function_name == "read_clock":  # story_time.py's stand-in
-        findings.reads_clock_at[place(caller)] = None
-        return True
-    if guesses.RANDOM_FUNCTION.fullmatch(function_name):
-        findings.draws_token_at = findings.draws_token_at or place(caller)
-        return True
-    return False
 
 
 @cache

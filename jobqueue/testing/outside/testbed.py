@@ -92,6 +92,10 @@ class Testbed:
         self.before_first_jobs: list[Callable[[], object]] = []  # called at the first `trial.run`
         self.effect_collectors: list[Callable[[Outcome], object]] = []  # called when a `trial.run` ends
 
+        # With `auto`, auto/runner.py sets these to functions that save what is about to change.
+        self.save_paths: Callable[..., None] = lambda *_: None  # files.py calls it before a file operation
+        self.watch_rows: Callable[..., None] = lambda *_: None  # connections.py calls it for a new connection
+
         # The results, which player.py reads.
         self.outcome = Outcome()
         self.has_outcome = False  # whether the latest `trial.run` got far enough to fill `outcome`

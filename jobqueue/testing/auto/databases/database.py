@@ -1,6 +1,6 @@
 """Checks that a database is meant for tests, and arranges for each run's rows to be compared and restored.
 
-The ORMs' hooks and `trial.connect` describe their database as a `Database`, and pass it to `watch_tables`.
+The ORMs' hooks and `watch_connection` describe their database as a `Database`, and pass it to `watch_tables`.
 """
 
 import tempfile
@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from jobqueue.testing import guesses
 from jobqueue.testing.auto.databases.own_connection import OwnConnection
@@ -15,9 +16,12 @@ from jobqueue.testing.auto.databases.postgres_tables import PostgresTables
 from jobqueue.testing.auto.databases.row_effects import RowEffects
 from jobqueue.testing.auto.databases.sqlite_tables import SqliteTables
 from jobqueue.testing.auto.databases.tables import Tables
+from jobqueue.testing.databases.engines import Engine
 from jobqueue.testing.databases.locks import POSTGRES, SQLITE
+from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import CrashTestError
+from jobqueue.testing.workers.attempt import stepping_attempt
 
 ONE_CONNECTION_PROBLEM = (
     'each worker needs its own connection to the same database. Use a file, such as tmp_path / "test.db".'
@@ -55,6 +59,17 @@ def scratch_problem(vendor: str, name: str) -> str:
         f"the database {name!r} doesn't look like a test database, and every run would write to it. Use a "
         'database whose name starts with "test_", or a SQLite file in tmp_path.'
     )
+
+
+def watch_connection(testbed: Testbed, engine: Engine, connect: Callable[[], Any]) -> None:
+    """Compare and restore the rows behind a connection that `trial.connect` has opened with `connect`."""
+    with hooks_off():
+        vendor, name = engine.database_name()
+    problem = scratch_problem(vendor, name)
+    tables = watch_tables(testbed, Database(vendor, (vendor, name), problem, partial(OwnConnection, connect)))
+    tables.changes_unseen = True  # these connections don't report a CREATE TABLE
+    if testbed.options.uses_unusual_ids and stepping_attempt.get():
+        engine.rewrite_sql = tables.with_unusual_id
 
 
 def watch_tables(testbed: Testbed, database: Database) -> Tables:

@@ -2,7 +2,7 @@
 
 A call that changed its fake becomes `Effect("bank.charge", "", {"call": "bank.charge(17)"})`. Of the calls with
 one idempotency key only the first counts. If the test has assertions, those judge its fakes instead, and only
-the keys are checked here. runner.py calls `effects_on_fakes` after each run.
+the keys are checked here. auto/runner.py calls `effects_on_fakes` after each run.
 """
 
 from jobqueue.testing.auto.keys import FirstUses, warn_of_possible_reuse

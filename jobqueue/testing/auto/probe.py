@@ -1,7 +1,7 @@
-"""Warns of fakes installed with `monkeypatch` or `mock.patch`, whose calls the crash test doesn't watch.
+"""The profile function for `auto`, which also notices clocks, random values and fakes that aren't watched.
 
-probe.py calls `entered` and `left` around each call that the job's code makes in the probed run. Whether a
-function is a fake is guessed from its name and its file's name, so the result is only a warning.
+Such a fake is installed with `monkeypatch` or `mock.patch`. Whether a function is one is guessed from its name
+and its file's name, so the result is only a warning.
 
 A *fake* stands in for a real service in a test. For example, after `monkeypatch.setattr(mailer, "send", fake)`
 the job's `mailer.send(...)` gets a warning, because no fault can be injected there. `testbed.story.lines` is
@@ -12,11 +12,14 @@ import linecache
 import re
 from itertools import islice
 from types import FrameType
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from jobqueue.testing import guesses
+from jobqueue.testing.outside.hooks_off import hooks_are_on
 from jobqueue.testing.outside.ignoring import matches_ignore
+from jobqueue.testing.outside.probe import probe
 from jobqueue.testing.outside.testbed import Testbed
+from jobqueue.testing.workers.attempt import calls_are_steps
 from jobqueue.testing.workers.call_sites import is_users, place
 from jobqueue.testing.workers.snapshots import state_of
 
@@ -29,10 +32,44 @@ class _FakeCall(NamedTuple):
     lines_before: int
 
 
-def entered(testbed: Testbed, frame: FrameType, caller: FrameType) -> None:
+def auto_probe(frame: FrameType, event: str, function: Any) -> None:
+    """Inspect one function call or return in a job, and then pass it on to outside/probe.py's `probe`."""
+    if not hooks_are_on() or (testbed := Testbed.active) is None:
+        return
+    if event == "call" and (caller := frame.f_back) is not None:
+        if _record_call(testbed, caller, frame.f_code.co_name):
+            _on_python_call(testbed, frame, caller)
+    elif event == "c_call" and _record_call(testbed, frame, function.__name__):
+        _on_c_call(testbed, frame, function)
+    elif event == "return" and is_users(frame.f_code.co_filename):
+        _on_return(testbed, frame)
+    probe(frame, event, function)
+
+
+def _record_call(testbed: Testbed, caller: FrameType, function_name: str) -> bool:
+    """Record a user's line that makes a call, and whether the function's name suggests a clock or chance.
+
+    Return whether it's any other call by a job's own code, which may be a call to a fake.
+    """
+    if not is_users(caller.f_code.co_filename):
+        return False
+    findings = testbed.findings
+    findings.lines_run.add(place(caller))
+    if not calls_are_steps():
+        return False
+    if function_name in guesses.CLOCK_FUNCTIONS or function_name == "read_clock":  # story_time.py's stand-in
+        findings.reads_clock_at[place(caller)] = None
+        return False
+    if guesses.RANDOM_FUNCTION.fullmatch(function_name):
+        findings.draws_token_at = findings.draws_token_at or place(caller)
+        return False
+    return True
+
+
+def _on_python_call(testbed: Testbed, frame: FrameType, caller: FrameType) -> None:
     """Take a snapshot of a fake's data if the function that a job has just called looks like a fake.
 
-    `left` uses the snapshot to detect a change.
+    `_on_return` uses the snapshot to detect a change.
     """
     code = frame.f_code
     calling = caller.f_code
@@ -48,7 +85,7 @@ def entered(testbed: Testbed, frame: FrameType, caller: FrameType) -> None:
         _get_calls_in_progress(testbed)[frame] = _FakeCall(data, state_of(data), len(testbed.story.lines))
 
 
-def left(testbed: Testbed, frame: FrameType) -> None:
+def _on_return(testbed: Testbed, frame: FrameType) -> None:
     """When an unwatched fake returns, warn if it changed its data or has a name such as `send`.
 
     There is no warning if the fake made a watched call.
@@ -63,11 +100,10 @@ def left(testbed: Testbed, frame: FrameType) -> None:
         _warn_of_unwatched_fake(testbed, caller, name or frame.f_code.co_name)
 
 
-def calls_builtin(testbed: Testbed, caller: FrameType, function: object) -> None:
+def _on_c_call(testbed: Testbed, caller: FrameType, function: object) -> None:
     """Warn if a job calls a list's `append` that stands in for one of its module's functions.
 
-    That happens after `monkeypatch.setattr(tasks, "send", sent.append)`. A built-in function has no frame, so
-    probe.py calls this in place of `entered` and `left`.
+    That happens after `monkeypatch.setattr(tasks, "send", sent.append)`.
     """
     if getattr(function, "__name__", "") == "append":
         for name in caller.f_code.co_names:
