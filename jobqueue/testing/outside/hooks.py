@@ -10,17 +10,18 @@ calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.sen
 through.
 """
 
-import importlib
+import importlib.util
 import sys
 import threading
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from functools import partial, wraps
+from importlib.machinery import ModuleSpec
+from types import ModuleType, SimpleNamespace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from jobqueue.testing.outside.findings import Findings
 from jobqueue.testing.outside.hooks_off import hooks_are_on, hooks_off
-from jobqueue.testing.outside.late_imports import ImportWatcher
 from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.workers.run_queue import Job
 
@@ -77,7 +78,7 @@ class Hooks:
             libraries: for each library's module, the module of ours that has its `install`.
         """
         with _SEARCH_LOCK, self.findings.cleanup as cleanup:
-            watcher = ImportWatcher(
+            watcher = _ImportWatcher(
                 libraries, on_import=lambda name: self._install_library_hooks(name, libraries[name])
             )
             for name in libraries:
@@ -150,3 +151,39 @@ def _build_stand_in(hook: _Hook) -> Callable[..., Any]:
         return real(*args, **kwargs)
 
     return call
+
+
+class _ImportWatcher:
+    """An import finder that calls `on_import` once for each of the given modules, after it's imported.
+
+    A test or a job can import a library in the middle of a search. It can't be imported in advance: it may be
+    slow, or not installed. So this finder is in `sys.meta_path`, which Python asks about each new module.
+    """
+
+    def __init__(self, modules: Iterable[str], on_import: Callable[[str], None]) -> None:
+        self._waiting = set(modules)
+        self._on_import = on_import
+
+    def imported(self, name: str) -> None:
+        """Call `on_import` for a module that has been imported, at most once for each module."""
+        if name in self._waiting:
+            self._waiting.remove(name)
+            self._on_import(name)
+
+    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
+        """Return a watched module's spec, with a loader that calls `imported` after running the module."""
+        if name not in self._waiting:
+            return None
+        self._waiting.remove(name)  # the next line asks all finders, this one too
+        spec = importlib.util.find_spec(name)
+        self._waiting.add(name)  # it isn't imported yet, and somebody may only be asking whether it's installed
+        if spec is None or (loader := spec.loader) is None:
+            return spec
+
+        def exec_module_and_notify(module: ModuleType) -> None:
+            module.__loader__ = spec.loader = loader  # the library sees only its real loader
+            loader.exec_module(module)
+            self.imported(name)
+
+        spec.loader = SimpleNamespace(create_module=loader.create_module, exec_module=exec_module_and_notify)  # type: ignore[assignment]
+        return spec

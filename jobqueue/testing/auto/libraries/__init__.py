@@ -19,7 +19,6 @@ A module is imported only if the user's program has imported its library, so `jo
 The other modules import no library:
 
     http.py             what requests and httpx share, with http_request.py and http_warnings.py
-    redis_values.py     reads a Redis key of any type
     aws_entries.py      reads and restores S3's objects and DynamoDB's items
     celery_messages.py  a task with its arguments and options
     celery_handlers.py  notices a handler such as `on_retry` that raises

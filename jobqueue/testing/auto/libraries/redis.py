@@ -19,7 +19,7 @@ the wrappers.
 
 import inspect
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
 from typing import Any
 
@@ -28,8 +28,7 @@ import redis.asyncio
 from redis.commands.core import AsyncScript, Script
 
 from jobqueue.testing.auto.flattening import flat, parsed, text_of
-from jobqueue.testing.auto.libraries.redis_values import as_text, read_value
-from jobqueue.testing.outside.effects import Effect, Entry
+from jobqueue.testing.outside.effects import Effect, Entry, Fields
 from jobqueue.testing.outside.hooks import Hooks
 from jobqueue.testing.outside.hooks_off import hooks_off
 from jobqueue.testing.outside.sockets import is_local
@@ -160,7 +159,7 @@ def _record_reply(line: Line, command: Sequence[Any], reply: Any) -> Any:
 @contextmanager
 def _open_command_step(testbed: Testbed, client: Any, commands: list[Sequence[Any]]) -> Iterator[Line]:
     """Run the block as one step for these Redis commands, and record the keys that they change."""
-    verbs = [as_text(command[0]).upper() for command in commands]
+    verbs = [_as_text(command[0]).upper() for command in commands]
     connection = _get_own_connection(testbed, client) if testbed.auto else None
     if not commands or verbs[0].startswith(("SCRIPT", "SENTINEL")):  # these touch no key, so they aren't steps
         with hooks_off() if testbed.auto else nullcontext():  # without `auto`, the guards must see the socket
@@ -182,12 +181,12 @@ def _open_command_step(testbed: Testbed, client: Any, commands: list[Sequence[An
             yield line
         for verb, command in zip(verbs, commands, strict=True):
             if verb in {"PUBLISH", "SPUBLISH"}:
-                channel, message = map(as_text, command[1:3])
+                channel, message = map(_as_text, command[1:3])
                 testbed.record_effect(line, Effect(REDIS, channel, flat(parsed(message), "published")))
 
 
 def _format_command(command: Sequence[Any]) -> str:
-    return " ".join(as_text(part)[:_MAX_SHOWN_ARGUMENT_CHARS] for part in command)
+    return " ".join(_as_text(part)[:_MAX_SHOWN_ARGUMENT_CHARS] for part in command)
 
 
 def _list_possible_keys(commands: list[Sequence[Any]]) -> list[bytes]:
@@ -226,7 +225,7 @@ class _OwnConnection:
         testbed.save_for_undo((self, text_of(key)), save)
         if not self._is_fake:  # fakeredis's keys already expire by the simulated clock
             self._reduce_ttl_by_simulated_time(testbed, key)
-        read = partial(read_value, self.client, key)
+        read = partial(_read_value, self.client, key)
         return Entry(
             REDIS, text_of(key), store=self, read=read, save=save, expires=lambda: self.client.pttl(key) > 0
         )
@@ -297,3 +296,40 @@ def _read_server_address(testbed: Testbed, pool: Any) -> dict[str, Any]:
             "Every run would write to that server. Use fakeredis, or a server on this machine.",
         )
     return address
+
+
+def _read_value(client: Any, key: bytes) -> list[Fields]:
+    """Read a Redis key of any type as a list of flat dicts.
+
+    A list, set, sorted set or stream has one dict for each member. A missing key gives [].
+    """
+    match _as_text(client.type(key)):
+        case "none":
+            parts = []
+        case "string":
+            parts = [flat(parsed(client.get(key) or b""), "value")]
+        case "hash":
+            parts = [_flatten_redis_hash(client.hgetall(key))]
+        case "list":
+            parts = [flat(parsed(member), "member") for member in client.lrange(key, 0, -1)]
+        case "set":
+            parts = [flat(parsed(member), "member") for member in sorted(client.smembers(key))]
+        case "zset":
+            scores = client.zrange(key, 0, -1, withscores=True)
+            parts = [{"member": text_of(member), "score": score} for member, score in scores]
+        case "stream":
+            parts = [_flatten_redis_hash(entry) for _id, entry in client.xrange(key)]
+        case _:  # a module's type, which we can only compare as bytes
+            parts = [flat(client.dump(key), "value")]
+    return parts
+
+
+def _flatten_redis_hash(values: dict[bytes, bytes]) -> Fields:
+    return flat({text_of(name): parsed(value) for name, value in values.items()})
+
+
+def _as_text(part: object) -> str:
+    """Convert a Redis response or a command's argument to a string, whether or not it's bytes."""
+    with suppress(TypeError):  # it isn't like bytes
+        return text_of(bytes(memoryview(part)))  # type: ignore[arg-type]
+    return str(part)
