@@ -7,7 +7,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 
-collect_ignore = ["project"]  # test_libraries.py runs it in processes of its own
+collect_ignore = ["auto/project"]  # auto/test_libraries.py runs it in processes of its own
 
 
 @pytest.fixture

@@ -228,7 +228,7 @@ def test_the_manuals_line_runs_the_task(library):
     def charge_order(order):
         store.rpush("charges", order)
 
-    manual = (Path(__file__).parents[3] / "docs/crash-test.md").read_text(encoding="utf-8")
+    manual = (Path(__file__).parents[4] / "docs/crash-test.md").read_text(encoding="utf-8")
     row = re.search(r"\| a huey task.*`(?P<huey>trial.*?)`; `(?P<dramatiq>trial.*?)`", manual)
     tasks = {
         "huey": huey.MemoryHuey().task()(charge_order),
