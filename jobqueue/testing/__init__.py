@@ -8,8 +8,7 @@ breaks your assertion. Read it in this order:
     trial.py        the object that a test receives; job_arguments.py converts the arguments of its `run`
     runner.py       calls the test once
     player.py       decides whether that run passed
-    baseline.py     the runs without a fault
-    exploration.py  every plan, shortest first
+    exploration.py  the runs without a fault, and then every plan, shortest first
     search.py       `crash_test` itself; users_test.py wraps the function that it decorates
     report.py       the result as text and as a picture; story_table.py shows one run
 

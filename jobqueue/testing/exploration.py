@@ -1,20 +1,20 @@
 """Tries every plan of faults within the bounds, the shortest first, and returns the `Report`.
 
-It's a breadth-first search. The run without faults shows the points at which a fault can be injected. Each run
-that passes is then extended by one more move, at each point after its last one:
+It's a breadth-first search. The run without faults, called `plain`, shows the points at which a fault can be
+injected. Each run that passes is then extended by one more move, at each point after its last one:
 
     (no fault)  ->  crash@1, crash@2, ... zombie@1, ...  ->  zombie@1 switch@2, zombie@1 switch@3, ...
 
 story.py explains plans, points and moves. search.py calls `Search.run`, or `Search.replay` for one given plan.
 """
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
-from jobqueue.testing.baseline import play_baseline
+from jobqueue.testing.outside import chance
 from jobqueue.testing.player import JudgeRun, Player, Run
 from jobqueue.testing.report import Bounds, Report
 from jobqueue.testing.story import (
@@ -28,9 +28,11 @@ from jobqueue.testing.story import (
     Plan,
     Point,
     Story,
+    UnwatchedError,
     faults_of,
     plan_text,
 )
+from jobqueue.testing.workers.run_queue import NeverCompletesError
 
 __tracebackhide__ = True  # hides this file's frames from pytest's tracebacks
 
@@ -73,7 +75,7 @@ class Search:
 
         After a failure, the search skips plans with the same kinds of fault and continues with the others.
         """
-        baseline = play_baseline(self.player, self._build_judge)
+        baseline = _play_baseline(self.player, self._build_judge)
         plain = baseline.story
         if plain.harm:  # so there is nothing to search
             return self._build_unsafe_baseline_report(plain)
@@ -144,7 +146,7 @@ class Search:
         An error that the real call has to raise, such as SQLite's "database is locked", is left out with a
         warning if the call succeeds.
         """
-        plain = play_baseline(self.player, self._build_judge).story
+        plain = _play_baseline(self.player, self._build_judge).story
         run = self.player.play(plan)
         if not run.fits_plan():
             raise CrashTestError(
@@ -221,6 +223,77 @@ class Search:
             notes=tuple(player.findings.notes) if player.findings.auto else (),
             doubts=tuple(player.findings.warnings.values()),
         )
+
+
+def _play_baseline(player: Player, build_judge: Callable[[Run, Run], JudgeRun] | None) -> Run:
+    """Run the test without faults, prepare `player` for the runs with faults, and return the run.
+
+    Raise an error if the test fails without a fault, makes no step, or isn't deterministic.
+    """
+    auto = player.findings.auto
+
+    first = _play_without_fault(player)
+    # The first run has filled the program's caches, so with `auto` it can have more steps than later ones.
+    plain = _play_without_fault(player, probes=True) if auto else first
+    if not plain.story.steps:
+        raise _build_no_steps_error(player)
+    if build_judge is not None:
+        player.judge = build_judge(first, plain)
+    player.confirm(plain.story, probes=not auto)  # probing is slow, so only one run does it
+
+    player.runner.usual_calls = Counter(step.name for step in plain.story.steps)
+    return plain
+
+
+def _play_without_fault(player: Player, *, probes: bool = False) -> Run:
+    """Run the test once without faults, and return the run.
+
+    If the run fails, raise its failure or the likely cause.
+    """
+    run = player.play((), records_details=True, probes=probes)
+    failure = run.story.failure
+    if failure is None:
+        return run
+    if isinstance(failure, NeverCompletesError):
+        reason = f"the job never completes, even without a fault: {failure}"
+        raise _build_no_verdict_error(player, reason) from failure.__cause__
+
+    findings = player.findings
+    # A Celery or RQ task that fails without a fault is the real cause.
+    if findings.task_errors:
+        task_error = next(iter(findings.task_errors.values()))
+        raise _build_no_verdict_error(player, str(task_error)) from task_error.__cause__
+
+    if cause := chance.cause(findings):  # a sentence about random data, if the run has drawn any
+        failure.add_note(cause)
+    for warning in findings.warnings.values():
+        failure.add_note(warning)
+    failure.add_note(f"{player.name} fails without any fault. Fix that first.")
+    raise failure
+
+
+def _build_no_steps_error(player: Player) -> CrashTestError:
+    """Return the error for a job that made no step, with advice on how to watch its calls."""
+    findings = player.findings
+    advice = (
+        "Pass trial.run a job that calls an object or a function from trial.watch, trial.patch or "
+        "trial.connect."
+    )
+    if findings.auto:
+        advice = f"The job didn't use any of the libraries that auto=True watches. {advice}"
+
+    problem = f"made no step (no watched call), so the test can't inject a fault. {advice}"
+    if pool_line := findings.pool_at:
+        return UnwatchedError(f"{player.name}: the job uses a thread pool at {pool_line}, but {problem}")
+    return _build_no_verdict_error(player, " ".join([f"the job {problem}", *findings.missing_hooks.values()]))
+
+
+def _build_no_verdict_error(player: Player, reason: str) -> CrashTestError:
+    """Return a `CrashTestError` that says why the crash test can't tell whether the job is safe.
+
+    The message includes the warnings so far, which may explain the problem.
+    """
+    return CrashTestError("\n".join([f"{player.name}: {reason}", *player.findings.warnings.values()]))
 
 
 def _iter_plan_extensions(plan: Plan, points: list[Point], moves: list[str]) -> Iterator[_CandidatePlan]:

@@ -69,7 +69,7 @@ class Player:
         probe: the profile function for the runs in which every call is inspected.
 
     Attributes:
-        judge: with `auto`, compares each run's effects. baseline.py sets it after the first runs.
+        judge: with `auto`, compares each run's effects. exploration.py sets it after the first runs.
     """
 
     def __init__(self, runner: Runner, probe: Profile) -> None:

@@ -49,7 +49,7 @@ class Runner:
         asserts: whether the test has assertions of its own.
 
     Attributes:
-        usual_calls: how often each call occurs without a fault. None until baseline.py has counted them.
+        usual_calls: how often each call occurs without a fault. None until exploration.py has counted them.
         unchecked_calls: what the runs so far have shown about the test's fakes.
     """
 

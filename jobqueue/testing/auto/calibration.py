@@ -1,7 +1,7 @@
 """Builds the `Judge` for `auto` from three runs without a fault, or explains why those runs can't be used.
 
 The runs must have the same effects, apart from ids, times and tokens. Two of them have just been played by
-baseline.py. The third has its clock set ahead, which shows the values that are times.
+exploration.py. The third has its clock set ahead, which shows the values that are times.
 
     auto     `crash_test(auto=True)`, in which a run with faults must have the effects of a run without
     effect   something that a job leaves behind, such as a row or an email; an `Outcome` has a run's effects
