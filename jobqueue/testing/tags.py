@@ -1,6 +1,6 @@
 """The tags in `Line.tags`, which record facts about a step that the call's name doesn't show.
 
-The hooks in libraries/ and databases/ set them, and verdict/ reads them to choose its warnings and advice.
+The hooks in auto/ set them, and the warnings and the advice are chosen by them.
 A statement that writes also has its SQL verb as a tag, such as "UPDATE".
 """
 

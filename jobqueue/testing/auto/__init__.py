@@ -1,6 +1,6 @@
 """`crash_test(auto=True)`: watches a job's library calls, undoes its writes, and compares its effects.
 
-Only search.py imports this package. It hands these to the rest of the crash test:
+Only search.py imports this package. It hands these to the player and the search:
 
     runner.py       calls the test once, and returns the run's effects
     calibration.py  learns the expected effects from the runs without a fault; verdict/ compares them

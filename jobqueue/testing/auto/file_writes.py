@@ -2,7 +2,7 @@
 
 A write is a step when Python's buffer goes to the operating system. So a crash can leave an empty or half
 file, and it loses what was still in the buffer, as a real one does. Python has no audit event for a write, so
-`open` is hooked, and builds a job's file on a `_SteppingFile`. files.py handles all other file operations.
+`open` is hooked, and builds a job's file on a `_SteppingFile`. outside/files.py handles the other operations.
 """
 
 import builtins

@@ -5,7 +5,7 @@ lease expires or a retry backs off. A patched clock returns the real time plus t
 `StoryTime` for each search.
 
 The functions of `time` are replaced in their module. The module `datetime` stays as it is. Instead, a user's
-module that has imported it or its classes gets the stand-ins in story_datetime.py.
+module that has imported it or its classes gets the stand-ins in outside/story_datetime.py.
 """
 
 import asyncio

@@ -1,8 +1,7 @@
 """Defines an effect, which is a flat record of a lasting change such as a row, an email or a file.
 
-The hooks create effects, `Testbed` collects those of one run in an `Outcome`, and verdict/comparison.py
-compares outcomes. A new row could be `Effect(subject="shop_invoice", label="", fields={"id": "new", "total":
-17})`.
+The hooks create effects, `Testbed` collects those of one run in an `Outcome`, and auto/verdict/ compares
+outcomes. A new row could be `Effect(subject="shop_invoice", label="", fields={"id": "new", "total": 17})`.
 """
 
 from collections import Counter, defaultdict

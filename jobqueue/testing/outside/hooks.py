@@ -4,8 +4,8 @@ The crash test runs a user's test many times, and injects faults such as a crash
 one test are a *search*, and `Testbed.active` is the state of the run in progress. The test starts its jobs with
 `trial.run`.
 
-A hook is a wrapper of ours in place of a library's function. Each module in libraries/ has an `install` that
-calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
+A hook is a wrapper of ours in place of a library's function. Each module in auto/libraries/ has an `install`
+that calls `wrap`. After `hooks.wrap(Session, "send", wrapper)`, a job's `session.send(request)` becomes
 `wrapper(testbed, real_send, session, request)`. Between runs, and inside `hooks_off()`, it goes straight
 through.
 """

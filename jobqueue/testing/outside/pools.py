@@ -3,7 +3,7 @@
 The work's calls are then steps. That's realistic only if the job waits for the work, so a job that doesn't wait
 is rejected.
 
-thread_guards.py and libraries/thread_pool.py call `submit` in place of the pool's own.
+thread_guards.py and auto/libraries/thread_pool.py call `submit` in place of the pool's own.
 trial.py calls `check` when the jobs have ended.
 """
 

@@ -1,8 +1,8 @@
-"""Stand-ins for `date` and `datetime` that read the clock through `time.time`, which story_time.py patches.
+"""Stand-ins for `date` and `datetime` that read the clock through `time.time`, so that they follow its patch.
 
 The real classes are written in C: they read the computer's clock directly, and can't be patched. So
-story_time.py puts these subclasses into the user's modules. They create only real dates and datetimes, so
-nothing that a job stores or sends is affected.
+auto/story_time.py puts these subclasses into the user's modules. They create only real dates and datetimes,
+so nothing that a job stores or sends is affected.
 """
 
 import datetime

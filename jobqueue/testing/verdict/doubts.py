@@ -22,7 +22,7 @@ from jobqueue.testing.outside.testbed import Testbed
 from jobqueue.testing.story import ERROR, RAISES, Line
 from jobqueue.testing.workers.error_handling import handler_bug_in, line_of
 
-# These match a step's words from libraries/redis.py: "redis TTL lock -> 30" and "redis EXPIRE lock 60".
+# These match a step's words from auto/libraries/redis.py: "redis TTL lock -> 30" and "redis EXPIRE lock 60".
 _READS_TIMEOUT = re.compile(r"redis P?(?:TTL|EXPIRETIME) (?P<key>\S+) -> \d+")
 _SETS_TIMEOUT = re.compile(r"\b(?:P?EXPIRE(?:AT)?|P?SETEX|SET) (?P<key>\S+)")
 

@@ -73,7 +73,7 @@ class UncheckedCalls:
         if call.tags & {Tag.COMPARED, Tag.TIMED} or matches_ignore(testbed.findings.ignore, call.name):
             return False
         if call.name in self._seen_changing:
-            is_compared = testbed.auto and not self._asserts  # by fake_effects.py
+            is_compared = testbed.auto and not self._asserts  # by auto/verdict/fake_effects.py
             return not is_compared
 
         # The call has changed nothing. Perhaps it only reads, or perhaps its fake doesn't keep it.

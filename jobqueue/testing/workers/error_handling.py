@@ -1,7 +1,7 @@
 """Notices when a job's own `except` or `finally` block breaks on an error that the crash test has raised.
 
 For example, `except TimeoutError: log(reply)` raises a `NameError` if the failed call never assigned `reply`.
-verdict/doubts.py and libraries/task_failures.py ask about the error that ended an attempt.
+verdict/doubts.py and auto/libraries/task_failures.py ask about the error that ended an attempt.
 """
 
 import dis

@@ -1,4 +1,4 @@
-"""Runs an ORM's statement that may need a lock which the other worker holds. locks.py explains the method.
+"""Runs an ORM's statement that may need a lock which the other worker holds. databases/locks.py says how.
 
 The connection is told not to wait only while two workers are alive, and only for one statement at a time.
 """

@@ -203,7 +203,7 @@ def _learn_expected_effects(runs: list[Outcome], patterns: Patterns) -> list[Exp
 def _count_binary_bytes(effects: list[Effect]) -> Counter[str]:
     """Return how many bytes of binary data the effects hold, for each table or service.
 
-    `text_of` in outside/flattening.py has turned such data into "binary-<hash>-<size>".
+    `text_of` in auto/flattening.py has turned such data into "binary-<hash>-<size>".
     """
     sizes = Counter[str]()
     for effect in effects:
