@@ -1,6 +1,6 @@
 """Builds the simplified listing of a mission's flawed rule that is shown beside the play.
 
-The real code is in `flawed/`.
+The real code is in `jobqueue/simulation/flawed/`.
 
 `rules.toml` has each listing as a diff between the flawed rule and the right one:
 
@@ -19,8 +19,8 @@ from typing import NamedTuple
 
 from exercises.missions import MISSIONS
 from exercises.missions.mission import Mission
+from exercises.missions.play import Play
 from exercises.missions.words import code_of
-from webui.missions.staged import StagedPlay
 
 _CHANGES = {"-": "wrong", "+": "missing"}
 
@@ -49,8 +49,7 @@ def rules() -> dict[str, str]:
 class _ListedLine(NamedTuple):
     """A parsed line of a code listing in `rules.toml`.
 
-    `causes` has sets of names from `_list_last_move_verb_and_events`. The line is highlighted as executed if
-    all names of any one set occur.
+    `causes` has sets of triggers. The line is highlighted as executed if all triggers of any one set occur.
     """
 
     text: str
@@ -86,19 +85,18 @@ def is_about_tokens(mission: Mission) -> bool:
     return any("token" in text for text in changed)
 
 
-def rule_of(staged_play: StagedPlay) -> list[Line]:
+def rule_of(play: Play, triggers: set[str]) -> list[Line]:
     """Return the code listing to show beside a mission, with the lines that the last move executed marked.
 
-    If no built-in mission has the same flaw, the lines are the real source code.
+    `triggers` has the verb of that move, and the kinds of event that it caused. If no built-in mission has the
+    same flaw, the lines are the real source code.
     """
-    play = staged_play.play
     flaw = play.mission.flaw
     listing = _load_code_listing(play.mission)
     if not listing:
         method = flaw.right if play.right else flaw.wrong
         return [Line(text) for text in code_of(method).text.splitlines()]
 
-    triggers = _list_last_move_verb_and_events(staged_play)
     other_queue_change = "wrong" if play.right else "missing"
     lines = []
     for text, change, causes in listing:
@@ -109,16 +107,3 @@ def rule_of(staged_play: StagedPlay) -> list[Line]:
         elif is_in_this_queue:  # without its change, which would give the flaw away
             lines.append(Line(text, has_run=has_run))
     return lines
-
-
-def _list_last_move_verb_and_events(staged_play: StagedPlay) -> set[str]:
-    """Return the verb of the learner's last move, and the kinds of event that the move caused.
-
-    These names select which lines of the code listing are highlighted.
-    """
-    if not staged_play.play.steps:
-        return set()
-    triggers: set[str] = {staged_play.play.steps[-1].move.verb}
-    for beat in staged_play.beats_of_last_move():
-        triggers |= beat.kinds
-    return triggers

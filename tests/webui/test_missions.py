@@ -16,15 +16,15 @@ from exercises.course.glossary import KIT
 from exercises.missions import MISSIONS, find_mission
 from exercises.missions.mission import codes_of
 from exercises.missions.proofs import proofs
-from exercises.missions.rules import is_about_tokens, rule_of, rules
+from exercises.missions.rules import is_about_tokens, rules
 from exercises.stories.saved_runs.link import encode
 from exercises.stories.saved_runs.recipe import Recipe
 from tests.missions.playing import moves, play
 from tests.webui.pages import Parsed, check_page, words
 from webui import create_app
 from webui.missions import hints
+from webui.missions.animation import staged
 from webui.missions.hints import GAVE_UP, NOT_YET, Hint, Hints
-from webui.missions.staged import staged
 from webui.stories.animation.moves import KINDS
 
 pytestmark = pytest.mark.slow
@@ -198,12 +198,12 @@ def test_a_hint_comes_in_steps(client: FlaskClient) -> None:
 def test_a_mission_shows_its_rule_and_mends_it_after_the_win(name: str) -> None:
     """At most six lines, which give nothing away; the way to the win runs some of them."""
     mission, way = MISSIONS[name], moves(name, proofs()[name].way)
-    played = [rule_of(staged(mission, way[:count])) for count in range(len(way) + 1)]
+    played = [staged(mission, way[:count]).rule() for count in range(len(way) + 1)]
     assert 3 <= len(played[0]) <= 6
     assert not any(line.has_run for line in played[0])
     assert not any(line.change for lines in played[:-1] for line in lines)
     assert any(line.has_run for lines in played for line in lines)
-    won, right = played[-1], rule_of(staged(mission, (), on_right_queue=True))
+    won, right = played[-1], staged(mission, (), on_right_queue=True).rule()
     assert any(line.change for line in won)
     assert [line.text for line in won if line.change != "missing"] == [line.text for line in played[0]]
     assert [line.text for line in won if line.change != "wrong"] == [line.text for line in right]
@@ -217,7 +217,7 @@ def test_a_mission_shows_its_rule_and_mends_it_after_the_win(name: str) -> None:
 
 def test_the_rule_marks_the_lines_that_a_refused_report_ran() -> None:
     shown = staged(MISSIONS["two_holders"], moves("two_holders", ["A polls", "10 s pass", "A reports success"]))
-    ran = [line.text.strip() for line in rule_of(shown) if line.has_run]
+    ran = [line.text.strip() for line in shown.rule() if line.has_run]
     assert ran == ["def complete(job, token):", "if not job.running:", "return REJECTED"]
 
 

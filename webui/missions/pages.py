@@ -15,15 +15,14 @@ from exercises.course.progress import record_win
 from exercises.missions import CHAPTERS, MISSIONS, Mission, find_mission
 from exercises.missions.mission import as_test, codes_of, moves_of, short_name
 from exercises.missions.proofs import won_words
-from exercises.missions.rules import rule_of
 from webui.course import learner
+from webui.missions.animation import StagedPlay, staged
 from webui.missions.play_page import (
     build_mission_url,
     list_moves_made,
     render_can_still_win_note,
     render_mission_page,
 )
-from webui.missions.staged import StagedPlay, staged
 from webui.reading.prose import highlight_python
 from webui.stories.forms import parse_query_number
 
@@ -52,7 +51,7 @@ def all_missions() -> str:
 
 def _highlight_rule(mission: Mission) -> Markup:
     """Return the flawed rule that a mission opens with, as HTML."""
-    lines = rule_of(_replay_with_cache(mission.name, "", right=False))
+    lines = _replay_with_cache(mission.name, "", right=False).rule()
     return highlight_python("\n".join(line.text for line in lines))
 
 

@@ -19,14 +19,14 @@ from flask import render_template, url_for
 from exercises.missions import MISSIONS, Mission, Move, Play, find_mission
 from exercises.missions.mission import codes_of
 from exercises.missions.proofs import proofs
-from exercises.missions.rules import Line, rule_of
+from exercises.missions.rules import Line
 from exercises.missions.words import Refusal, code_of, job_words, refusal, terms_of, worker_words
 from jobqueue.display.units import seconds
 from webui.course import learner
 from webui.course.onward import find_next_mission
+from webui.missions.animation import StagedPlay
 from webui.missions.hints import find_hint
-from webui.missions.stage import build_mission_payload
-from webui.missions.staged import StagedPlay
+from webui.missions.payload import build_mission_payload
 
 _MAX_RULE_LINE_CHARS = 31  # as many as fit at the full font size
 _KEYWORD = re.compile(r"\b(def|if|else|for|in|not|with|return)\b")
@@ -61,7 +61,7 @@ def list_moves_made(play: Play) -> tuple[Move, ...]:
 def render_mission_page(staged_play: StagedPlay, hint_level: int) -> str:
     """Render a mission's whole page."""
     play = staged_play.play
-    rule = rule_of(staged_play)
+    rule = staged_play.rule()
     return render_template(
         "missions/play.html",
         mission=play.mission,

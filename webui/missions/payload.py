@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from exercises.missions.rules import Line, is_about_tokens
-from webui.missions.staged import StagedPlay
+from webui.missions.animation import StagedPlay
 from webui.stories.payload import Payload, build_player_payload
 from webui.stories.plan import StageLayout, TokenCheck
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 
 from exercises.missions.mission import POLLING_VERBS, Mission, Move
 from exercises.missions.play import Play
+from exercises.missions.rules import Line, rule_of
 from exercises.missions.words import as_sentence
 from jobqueue.display.notes import Entry
 from jobqueue.model import JobStatus
@@ -40,6 +41,15 @@ class StagedPlay:
     def beats_of_last_move(self) -> list[Beat]:
         """Return the animation steps (beats) that the learner's last move added."""
         return self.animation.beats()[self.beats_before_last_move :]
+
+    def rule(self) -> list[Line]:
+        """Return the code listing beside the play, with the lines that the last move executed marked."""
+        if not self.play.steps:
+            return rule_of(self.play, set())
+        triggers: set[str] = {self.play.steps[-1].move.verb}
+        for beat in self.beats_of_last_move():
+            triggers |= beat.kinds
+        return rule_of(self.play, triggers)
 
 
 def staged(mission: Mission, moves: Iterable[Move], *, on_right_queue: bool = False) -> StagedPlay:
