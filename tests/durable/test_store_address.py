@@ -30,11 +30,11 @@ def run(tmp_path, monkeypatch):
     monkeypatch.setattr("webui.cli.queue.worker._run_worker", lambda *_: 0)
     monkeypatch.setattr("webui.cli.queue.worker.call_on_stop_signals", lambda _: None)
     monkeypatch.setattr(
-        "webui.cli.serve.serve_board",
+        "webui.cli.queue.board.serve_board",
         lambda *_, **__: nullcontext(BoardLinks("http://board/", "http://board/")),
     )
     monkeypatch.setattr("webui.cli.serve.wait_for_stop", lambda: None)
-    for module in ("webui.cli.serve", "webui.live.service"):
+    for module in ("webui.cli.queue.board", "webui.live.service"):
         monkeypatch.setattr(f"{module}.get_default_token_path", lambda: tmp_path / "tokens.toml")
     return lambda line: CliRunner().invoke(main, line.split(), catch_exceptions=False).output
 

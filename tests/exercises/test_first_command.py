@@ -52,7 +52,7 @@ def taken_by(monkeypatch):
         stop = Mock(side_effect=SystemExit)
         stop.of = stop
         with monkeypatch.context() as patch:
-            patch.setattr(f"webui.cli.{target}", stop)
+            patch.setattr(f"webui.cli.learn.{target}", stop)
             jobkit(command)
         return stop.call_args.args[0].short
 

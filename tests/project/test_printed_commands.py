@@ -204,7 +204,7 @@ SPELLED_OUT = {
     "notebooks/lesson/props/the_queue_you_use_at_work.py": 1,
     "webui/cli/common.py": 1,
     "webui/cli/queue/postgres.py": 1,
-    "webui/cli/serve.py": 1,
+    "webui/cli/queue/board.py": 1,
     "webui/cli/queue/worker.py": 1,
     "webui/pytest_plugin.py": 1,
     "webui/middleware/token_files.py": 1,

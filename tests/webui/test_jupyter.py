@@ -24,7 +24,7 @@ from exercises.grader.judging.catalogue import find
 from exercises.grader.process.browser_answer import PAGE
 from tests.notebooks.conftest import Session
 from tests.webui.lesson_copies import update_copies
-from webui.cli import serve
+from webui.cli.learn.lab import _copy_lessons
 from webui.jupyter import copies, lite, lite_python
 from webui.jupyter.copies import NOTEBOOKS, copy_lessons, list_original_lessons
 from webui.jupyter.lab import JupyterFailedError, _wait_for_port, jupyter
@@ -263,10 +263,10 @@ def test_an_outdated_copy_behind_a_relative_link_keeps_its_content_and_stays_pri
 
 
 def test_the_lab_says_where_an_outdated_copy_is(kit, tmp_path, capsys):
-    serve._copy_lessons(tmp_path)
+    _copy_lessons(tmp_path)
     assert capsys.readouterr().out == ""
     (kit / "01_life.ipynb").write_text(notebook("new"), encoding="utf-8")
-    serve._copy_lessons(tmp_path)
+    _copy_lessons(tmp_path)
     assert str(tmp_path / "earlier" / "01_life.ipynb") in capsys.readouterr().out
 
 

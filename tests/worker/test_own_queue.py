@@ -92,8 +92,8 @@ def test_demo_load_and_status_take_the_flag_but_not_the_variable(run):
 
 
 def test_a_board_without_a_live_queue_ignores_the_variable(run, monkeypatch):
-    monkeypatch.setattr("webui.cli.serve.serve_board", lambda *_, **__: nullcontext(BoardLinks("", "")))
-    monkeypatch.setattr("webui.cli.serve.wait_for_ctrl_c", lambda: None)
+    monkeypatch.setattr("webui.cli.queue.board.serve_board", lambda *_, **__: nullcontext(BoardLinks("", "")))
+    monkeypatch.setattr("webui.cli.queue.board.wait_for_ctrl_c", lambda: None)
     assert run("board --prefix /jobkit", JOBKIT_QUEUE="nowhere:queue").exit_code == 0
 
 

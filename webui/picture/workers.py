@@ -1,7 +1,6 @@
 """Simulates a worker, which polls for a lease, does the work, and reports with the lease's token.
 
-It belongs to the simulation on the front page, where `world.py` calls `step` once a tick. The page's visitor
-can freeze or crash it, and switch `fixes` on.
+A simulation calls `step` once a tick. A visitor can freeze or crash the worker, and switch `fixes` on.
 A learner's own queue gets another `SimulatedWorker`, in `own/workers.py`.
 """
 

@@ -112,7 +112,14 @@ def _get_cache_path(name: str) -> Path:
 def _hash_kit_sources() -> str:
     """Return a hash of all the kit's files that a lesson's output can depend on."""
     digest = sha256()
-    for folder in ("notebooks", "jobqueue", "webui/compare", "exercises/course"):
+    for folder in (
+        "notebooks",
+        "jobqueue",
+        "webui/compare",
+        "exercises/course",
+        "exercises/stories",
+        "exercises/missions",
+    ):
         for path in sorted((NOTEBOOKS.parent / folder).rglob("*")):
             if path.suffix in {".py", ".ipynb", ".toml", ".json", ".jsonl", ".css"}:
                 digest.update(path.read_bytes())
