@@ -14,7 +14,7 @@ from exercises.missions.proofs import NotProvenError, proofs, prove
 from exercises.missions.search import search
 from tests.missions.playing import moves
 from tests.stored.samples import SIMULATIONS
-from webui.cli.teach import verify_missions as verifying
+from webui.cli.teach import verify as verifying
 from webui.cli.teach.verify import verify_
 
 _MOST_WITHOUT_MERGING = 4

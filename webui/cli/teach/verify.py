@@ -1,11 +1,12 @@
 """`jobkit verify`: tests the exercises and the missions themselves.
 
 One exercise is verified in this process, by `exercises/grader/verify/`. For several, `verify_processes.py` runs
-this command once for each. The missions count as one more result (`verify_missions.py`).
+this command once for each. The missions count as one more result.
 """
 
 import json
-from collections.abc import Sequence
+import time
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import asdict, dataclass
 
@@ -15,10 +16,11 @@ from exercises import find_teacher_folder
 from exercises.grader.judging.catalogue import Exercise, catalogue, find
 from exercises.grader.lines import Line
 from exercises.grader.verify import describe_skip_reason, verify_exercise
+from exercises.missions import MISSIONS
+from exercises.missions.proofs import FILE, NotProvenError, Proof, as_toml, proofs, prove
 from jobqueue.installation import with_programs
 from webui.cli.common import with_one_line_errors
 from webui.cli.own_exercises import own_exercises
-from webui.cli.teach.verify_missions import verify_missions
 from webui.cli.teach.verify_processes import VerificationResult, verify_in_parallel
 from webui.cli.terminal import format_examples, say, show
 from webui.serving.stopping import interrupt_on_stop_signals
@@ -162,3 +164,34 @@ def _show_result(exercise: Exercise, result: VerificationResult, options: _Verif
     if result.skipped:
         options.progress(f"{exercise.id}: skipped. {result.skipped}")
     options.show_problems(result.problems)
+
+
+def verify_missions(progress: Callable[[str], object], *, write: bool = False) -> list[str]:
+    """Verify that each mission can be won against its flawed queue, but not against the correct one.
+
+    Return the problems found, one sentence each.
+
+    Args:
+        progress: receives the result of each mission.
+        write: save the search results (the *proofs*), if there are no problems.
+    """
+    problems: list[str] = []
+    proven: dict[str, tuple[Proof, float]] = {}  # by mission: its proof, and the seconds that it took
+    for name, mission in MISSIONS.items():
+        started = time.perf_counter()
+        try:
+            proof = prove(mission)
+        except NotProvenError as error:
+            problems.append(f"mission {name}: {error}")
+            continue
+        seconds = time.perf_counter() - started
+        proven[name] = proof, seconds
+        progress(f"{name}: {proof.fewest} moves; the correct queue withstands {proof.bound}, {seconds:.1f} s")
+        if not write and proofs().get(name) != proof:
+            problems.append(f"mission {name}: {FILE.name} is out of date; run `jobkit verify missions --write`")
+
+    if write and not problems:
+        FILE.write_text(as_toml(proven), encoding="utf-8")
+    elif unknown := proofs().keys() - MISSIONS.keys():
+        problems.append(f"{FILE.name} lists missions that don't exist: {', '.join(sorted(unknown))}")
+    return problems
