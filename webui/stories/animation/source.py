@@ -1,6 +1,6 @@
 """The interface through which a `BeatWriter` reads a run in order to animate it.
 
-`WorldSource` implements it for a simulated world. `missions/staged.py` has the other source.
+`WorldSource` implements it for a simulated world. `webui/missions/animation.py` has the other source.
 """
 
 from abc import ABC, abstractmethod
