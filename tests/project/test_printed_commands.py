@@ -179,7 +179,7 @@ SPELLED_OUT = {
     "exercises/grader/verify/verify_mistakes.py": 1,
     "notebooks/lesson/props/start_here/setup.py": 1,
     "webui/cli/jobkit.py": 12,
-    "webui/cli/teach/verify_missions.py": 1,
+    "webui/cli/teach/verify.py": 1,
     # The reader is in a browser, on another computer, or in a Python without the kit.
     "notebooks/lesson/embedding.py": 2,
     "notebooks/lesson/imports.py": 1,

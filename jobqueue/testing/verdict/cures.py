@@ -3,7 +3,7 @@
 report.py calls `advice_for`. `cures` tries a list of rules. Each looks for one known mistake in the steps,
 mostly by their tags (tags.py), and returns its advice, or an empty list if it doesn't apply. To add a rule,
 write such a function and put it into that list. The rules for a single wrong effect are in
-auto/verdict/difference_cures.py, and their advice arrives in `story.cures`.
+auto/verdict/difference_cures.py, and their advice arrives in `story.fixes`.
 """
 
 from collections import Counter
@@ -48,7 +48,7 @@ def cures(story: Story, plain: Story) -> list[str]:
         _advise_on_ignored_503(story)
         or _advise_on_early_sub_task(story)
         or _advise_on_sub_task_arguments(story, plain)
-        or story.cures
+        or story.fixes
         or _advise_on_skipped_effect(story, plain)
         or caught(story)
         or given_up(story)

@@ -73,7 +73,7 @@ class Judge:
     def judge(self, story: Story, outcome: Outcome, producers: list[int]) -> None:
         """Compare a run's effects with the expected ones, and record any mismatch in `story`.
 
-        A mismatch sets `story.differences` and `story.cures`, and `story.failure` unless that is already set.
+        A mismatch sets `story.differences` and `story.fixes`, and `story.failure` unless that is already set.
 
         Args:
             story: a run with faults.
@@ -90,7 +90,7 @@ class Judge:
                 return
 
         story.differences = differences
-        story.cures = cures_for_differences(story, self._plain)
+        story.fixes = cures_for_differences(story, self._plain)
         if story.failure is None:
             story.failure = AssertionError(_build_failure_message(differences))
 
