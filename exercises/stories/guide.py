@@ -1,7 +1,8 @@
 """The records that make up a story's guide: its question, options, captions, answer and knob.
 
 A guide is the text around one story. A *knob* is the one setting that a reader can vary at the
-story's end, and a *stop* is one of its values. `animation/placed_captions.py` finds the captions in a run.
+story's end, and a *stop* is one of its values.
+`webui/stories/animation/placed_captions.py` finds the captions in a run.
 """
 
 import re

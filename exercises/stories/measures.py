@@ -1,10 +1,10 @@
 """Finds events in the run of a story, and computes values from them, such as instants, durations and counts.
 
 A story's guide uses these in place of fixed numbers. `On("lease", "J2")` selects J2's first delivery, and
-`When(On("lease", "J2")).of(run)` is its instant. A *move* is one thing that happens, as `animation/moves.py`
-writes it, and a *beat* is the moves that are shown together.
+`When(On("lease", "J2")).of(run)` is its instant. A *move* is one thing that happens, as
+`webui/stories/animation/moves.py` writes it, and a *beat* is the moves that are shown together.
 
-A measure is any class with a method `of(run)`. For one to be a story's answer, `animation/answer_marks.py` must
+A measure is any class with a method `of(run)`. For one to be a story's answer, `answer_marks.py` must
 know how to draw it.
 """
 

@@ -1,7 +1,7 @@
 """Narrates a simulation, with one sentence for each queue event and each outside event (`Note`).
 
 A LEASED event becomes "A" and "polls and gets J1: attempt 1 of 3, token J1:1, lease until 30.0 s". The sentence
-also has the rule behind it, from `citations.py`. The board, the lessons and `trace.py` show these sentences.
+also has the rule behind it, from `citations.py`. The board and the lessons show these sentences.
 For a new kind of event, add a function to `_DESCRIBERS` at the end, and check `_get_actor`.
 """
 

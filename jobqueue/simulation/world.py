@@ -226,7 +226,7 @@ class World:
         self.queue.sweep()
         self.watch.look(instant, {job.id: job.status for job in self.jobs()})
 
-    # -- what a user can do; `saved_runs/recipe.py` lists these by name ---------------------------------
+    # -- what a user can do; a saved `Recipe` lists these by name ---------------------------------------
 
     @_repeat_in_comparison_world
     def submit(

@@ -174,7 +174,7 @@ def _build_cell_answer(exercise: Exercise, cell: Cell) -> CellAnswer:
 
 
 def _has_nbgrader_mark(exercise: Exercise, cell: Cell) -> bool:
-    marked_id, _, role = cell.grade_id.rpartition("_")  # as notebook.py writes it
+    marked_id, _, role = cell.grade_id.rpartition("_")  # as nbgrader.py writes it
     return role == "answer" and exercise.id in {marked_id, translate_text(marked_id)}
 
 

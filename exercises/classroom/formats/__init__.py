@@ -1,4 +1,4 @@
-"""The formats of a class's results, all made from `record.py`.
+"""The formats of a class's results, all made from `grading/record.py`.
 
 table.py        the class as a table
 junit.py        the class as JUnit XML

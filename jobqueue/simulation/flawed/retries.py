@@ -4,7 +4,7 @@ Each flaw is two classes. A private `Lifecycle` overrides the one rule that is w
 uses it. The board shows the overriding method beside the right one, so its source is text for learners. Stories
 and missions refer to these classes in a `Flaw`.
 
-The two logs at the end are for missions, whose queue rebuilds itself from its log (`missions/play.py`).
+The two logs at the end are for missions, whose queue rebuilds itself from its log (`exercises/missions/`).
 """
 
 from typing import Any

@@ -2,9 +2,9 @@
 
     Watch it: http://127.0.0.1:8000/build?exercise=newest_wins&task=2
 
-The candidates are the board in JOBKIT_BOARD, or else the boards recorded by `running_boards.py`. The exercise's
-page is first fetched from each candidate, to see whether that board has this answer. A link has no key, because
-reports get pasted and saved; see `key_gate.py`.
+The candidates are the board in JOBKIT_BOARD, or else the boards recorded by `serving/running_boards.py`. The
+exercise's page is first fetched from each candidate, to see whether that board has this answer. A link has no
+key, because reports get pasted and saved; see `serving/key_gate.py`.
 """
 
 import os

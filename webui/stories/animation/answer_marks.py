@@ -1,7 +1,7 @@
 """Marks a story's answer in its last picture, with flags, brackets and vertical lines.
 
 `whole_run.py` calls it once for each queue's row. The answer is computed by a *measure* (see
-`stories/measures.py`), whose class decides the mark:
+`exercises/stories/measures.py`), whose class decides the mark:
 
     When       a flag at the instant, and a hidden line for each wrong guess
     Between    a bracket over the duration

@@ -1,7 +1,8 @@
 """The sentences and short labels that the board shows for an animation's moves.
 
-`narration.py` has a sentence for each event. The stage says it with its subject first and with plain words for
-a job's status. The other texts here are for beats that have several events, or none. `beats.py` uses them all.
+`jobqueue/simulation/narration.py` has a sentence for each event. The stage says it with its subject first and
+with plain words for a job's status. The other texts here are for beats that have several events, or none.
+`beats.py` uses them all.
 """
 
 from collections.abc import Sequence

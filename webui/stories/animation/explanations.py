@@ -2,7 +2,7 @@
 
 `whole_run.py` calls `add_explanations` on the lanes from `story_row.py`. Each function below adds one kind of
 explanation, and does nothing if the run has no use for it. A label is a tuple of wordings, longest first;
-`timelines/rows.py` shows what lines, spans and pins are.
+`jobqueue/display/timelines/rows.py` shows what lines, spans and pins are.
 """
 
 from dataclasses import replace
