@@ -138,7 +138,7 @@ C_CLIENTS = {"grpc", "cimpl", "confluent_kafka", "pycurl", "zmq", "pylibmc", "_p
 
 KNOWN_SENDER = re.compile(
     r"(django[._]tasks|django_q|dramatiq|huey|arq|saq|taskiq|procrastinate|pgqueuer|apscheduler|kombu|channels"
-    r"|flask_mail|flask_mailman|fastapi_mail|jobqueue(?=\.(core|queue)))\b"
+    r"|flask_mail|flask_mailman|fastapi_mail|jobqueue(?=\.(core|queue|calls)))\b"
 )
 """Matches a queue or email library's module. In a test these keep messages in memory, where no hook looks."""
 
