@@ -153,6 +153,7 @@ def open_case(page, servers, case, window):
     if case.button:
         page.get_by_role("button", name=case.button).click()
         page.get_by_role("button", name=case.button).wait_for(state="detached")
+        page.wait_for_load_state()  # the button is gone before the next page has its body
     if case.template in WITH_A_STAGE:
         page.wait_for_selector("#stage.set")
     if case.template == "site/build.html":

@@ -77,7 +77,7 @@ def test_a_browser_opens_only_if_somebody_can_see_it(tmp_path, monkeypatch, flag
     opened = []
     monkeypatch.setattr(browser, "open_address", lambda file: opened.append(contents_of(file)))
     monkeypatch.setattr("click.testing._NamedTextIOWrapper.isatty", lambda _: has_terminal, raising=False)
-    monkeypatch.setattr(serve, "is_installed", lambda: False)
+    monkeypatch.setattr("webui.cli.learn.lab.is_installed", lambda: False)
     monkeypatch.setattr(serve, "noted", nullcontext)
     for name in ("interrupt_on_stop_signals", "wait_for_stop"):
         monkeypatch.setattr(serve, name, lambda: None)

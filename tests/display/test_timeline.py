@@ -17,8 +17,6 @@ from jobqueue.display.timelines.timeline_text import timeline_text
 from jobqueue.simulation import Habits, World, run
 from tests.simulation.worlds import mails, played, world
 
-pytestmark = pytest.mark.slow
-
 
 def seen(name: str, instant: int) -> Timeline:
     """Return the timeline of a scenario at an instant."""
@@ -213,6 +211,7 @@ def test_looks_are_classes(name: str) -> None:
         assert len(sheets) == standalone
 
 
+@pytest.mark.slow
 def test_every_class_has_a_look() -> None:
     """What the picture names is defined in the sheet that it brings along."""
     used: set[str] = set()

@@ -10,7 +10,7 @@ import pytest
 from exercises.grader.judging import runner
 from exercises.grader.judging.answer_session import Answer, AnswerSession
 from exercises.grader.judging.case import Case
-from exercises.grader.judging.catalogue import find, load
+from exercises.grader.judging.catalogue import find, load, scale_time_limits
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.workspace import open_host
 from exercises.grader.wire import Record
@@ -104,7 +104,7 @@ CORRECT_ANSWERS = [
 @pytest.mark.parametrize(("name", "path"), CORRECT_ANSWERS)
 def test_a_correct_answer_gets_no_mark(name, path, monkeypatch):
     monkeypatch.setattr(comparing, "_keep_what_explains_failure", lambda moments, _: moments)  # compare all
-    exercise = EXERCISES[name]
+    exercise = scale_time_limits(EXERCISES[name], 20)  # one process replays every check, and not just one
     source = path.read_text(encoding="utf-8")
     replayed = 0
     with open_host() as host:

@@ -11,8 +11,6 @@ from jobqueue.simulation.scenario import MishapKind, Outage
 from jobqueue.simulation.worker import WorkerState
 from tests.simulation.worlds import REST, at, mails, reported, state, world
 
-pytestmark = pytest.mark.slow
-
 A = Habits("A", work_millis=3000, lease_millis=10_000)
 THREE_SLOW = RetryPolicy(3, 60_000, 60_000)
 

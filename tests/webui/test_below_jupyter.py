@@ -1,6 +1,7 @@
 """The learner's own board below Jupyter's address: who gets its key, and what it knows of the lessons."""
 
 import os
+import re
 import socket
 import stat
 import sys
@@ -201,7 +202,10 @@ def test_the_manuals_command_for_one_port_serves_the_answers_of_make_lab(tmp_pat
     environment |= {"JUPYTER_TOKEN": TOKEN, "JUPYTER_PORT": str(port)}
     log = tmp_path / "log"
     with log.open("wb") as output, Child(command, cwd=tmp_path, env=environment, stderr=output) as process:
-        address = wait_for(f"http://localhost:{port}/course/", process, log)
+        # Jupyter takes the next port if another program has taken this one meanwhile.
+        printed = re.compile(r"http://localhost:\d+/course/")
+        until(lambda: printed.search(log.read_text(errors="replace")) or process.poll() is not None)
+        address = wait_for(printed.findall(log.read_text(errors="replace"))[0], process, log)
         assert str(tmp_path / "answers" / "your_own_queue.py") in ask(f"{address}jobkit/build")[2]
 
 

@@ -45,9 +45,8 @@ def test_a_page_needs_only_a_row_in_the_contents(client, monkeypatch, tmp_path):
 def test_the_search_covers_the_manual_lessons_stories_and_exercises(client):
     passages = client.get("/manual/search.json").json
     assert {one["href"].split("/")[1] for one in passages} == {"manual", "lessons", "scenarios", "exercises"}
-    texts = [
-        one["text"] + one["code"] for one in passages if "CONTRIBUTING" not in one["href"]
-    ]  # which explains these tags
+    # The page for authors explains these tags.
+    texts = [one["text"] + one["code"] for one in passages if "authoring" not in one["href"]]
     assert [text for text in texts if re.search("<details>|stateDiagram|<span", text)] == []
 
 
