@@ -11,6 +11,7 @@ from playwright.sync_api import Page, expect
 
 from jobqueue import JobQueue, RetryPolicy, StoreError, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
+from tests.patience import until
 from webui import create_app
 from webui.live.access import MAX_FORM_BYTES
 from webui.live.job_details import MAX_SHOWN_PAYLOAD_CHARS
@@ -523,6 +524,8 @@ def test_a_draft_never_returns_beside_a_newer_version(page, live, way):
     if way == "back":
         page.goto(f"{live.url}/dead")
     elif way == "forward":
+        # At its first refresh, htmx replaces the history's entry, which would cancel a pending Back.
+        until(lambda: page.evaluate("history.state?.htmx"))
         page.go_back()
     live.store.redrive("J1", actor="bo", note="corrected", payload="right")
     live.store.fail("J1", live.store.poll("w", 60_000, types=["report"]).token, "busy", permanent=True)
