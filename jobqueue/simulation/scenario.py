@@ -1,7 +1,7 @@
 """The records that define a scenario: its queue, workers, jobs and planned failures.
 
 These records only describe. `world.py` plays them. All instants and durations are integer milliseconds.
-Saved tests construct these classes, so their fields can't be renamed.
+Tests that release 0.12.0 saved construct these classes, so their fields can't be renamed.
 """
 
 import inspect

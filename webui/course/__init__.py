@@ -5,7 +5,7 @@
     home.py       the map; map.py has its rows for one learner
     lists.py      all lessons, and all exercises
     review.py     guesses and their review; questions.py has the questions of lessons and stories
-    posts.py      record the other progress
+    posts.py      the posts that record all other progress
 
 Other pages use these too:
 
