@@ -13,7 +13,6 @@ explaining.py     `explain`, and its last step, `add_replay`, which also explain
 recording.py      `record` and `check_answer`, and the `CheckedAnswer` that they return
 replay_report.py  an explanation as lines of text
 hints.py          what `jobkit hint` prints
-rehearsals.py     whether the learner is in a timed challenge without hints
 originals.py      the answer to part one, or the kit's queue, that part two starts from
 """
 
@@ -28,7 +27,6 @@ from exercises.checking.originals import (
     start_from_kit_queue,
 )
 from exercises.checking.recording import CheckedAnswer, check_answer, hash_pay_function, record, save
-from exercises.checking.rehearsals import find_rehearsed_exercise, is_in_no_hints_challenge, read_epoch_seconds
 from exercises.grader.judging.acts import Act, ActKind, Script, ServiceItem, Watch, get_step_fields
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.provenance import COPIED
@@ -82,14 +80,11 @@ __all__ = [
     "describe_kit_queue_offer",
     "explain",
     "find_first_method_to_write",
-    "find_rehearsed_exercise",
     "get_step_fields",
     "grade",
     "hash_pay_function",
-    "is_in_no_hints_challenge",
     "is_original_unfinished",
     "open_attempt",
-    "read_epoch_seconds",
     "record",
     "save",
     "start_from_kit_queue",

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
-from exercises.checking.rehearsals import is_in_no_hints_challenge
 from exercises.course.progress.progress_file import Progress, hash_answer
+from exercises.course.progress.rehearsals import is_in_no_hints_challenge
 from exercises.grader.judging.answer_session import Unloadable
 from exercises.grader.judging.answers import (
     MAX_ANSWER_BYTES,

@@ -3,10 +3,10 @@
 import threading
 from pathlib import Path
 
-from exercises.checking.rehearsals import find_rehearsed_exercise
 from exercises.course import PART_TWO
 from exercises.course.progress.exercise_progress import ExerciseProgress
 from exercises.course.progress.progress_file import Progress, hash_answer
+from exercises.course.progress.rehearsals import list_rehearsed_exercises
 from exercises.grader import ExerciseError
 from exercises.grader.judging import runner
 from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile
@@ -121,7 +121,7 @@ def about_the_copy(exercise: Exercise, answer: AnswerFile, *, in_cell: bool = Fa
 
 def describe_kit_queue_offer(progress: Progress) -> str:
     """Return a sentence on how to start part two without part one, or "" if that isn't possible right now."""
-    if find_rehearsed_exercise(progress):
+    if list_rehearsed_exercises(progress):
         return ""
     return f"To start part two from the kit's finished queue instead: {jobkit()} start {PART_TWO} --from-kit"
 

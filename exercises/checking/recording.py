@@ -7,11 +7,11 @@ from functools import partial
 from exercises import grader
 from exercises.checking.attempts import Attempt, PassingVersion, grade, open_attempt
 from exercises.checking.explaining import Explanation, explain
-from exercises.checking.rehearsals import is_in_no_hints_challenge, read_epoch_seconds
 from exercises.checking.replay_report import build_explanation_lines, summarize_replay
 from exercises.course.progress import challenge
 from exercises.course.progress.exercise_progress import ExerciseProgress
 from exercises.course.progress.progress_file import Progress, hash_answer
+from exercises.course.progress.rehearsals import is_in_no_hints_challenge, read_epoch_seconds
 from exercises.grader import ExerciseError
 from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile, can_start_from_kit, is_starter

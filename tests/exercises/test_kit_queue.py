@@ -7,8 +7,8 @@ from pathlib import Path, PurePosixPath
 import pytest
 from click.testing import CliRunner
 
-from exercises.checking import rehearsals
 from exercises.classroom.learner_work.answer_files import AnswerRecognizer
+from exercises.course.progress import rehearsals
 from exercises.course.progress.ending import describe_passed_work
 from exercises.course.progress.outlook import after_pass
 from exercises.course.progress.progress_file import Progress

@@ -202,7 +202,7 @@ SPELLED_OUT = {
     # A sentence only mentions the command, as in "the file that `jobkit start` wrote".
     "notebooks/lesson/props/start_here/worker.py": 1,
     "notebooks/lesson/props/the_queue_you_use_at_work.py": 1,
-    "webui/cli/common.py": 1,
+    "webui/cli/learn/current.py": 1,
     "webui/cli/queue/postgres.py": 1,
     "webui/cli/queue/board.py": 1,
     "webui/cli/queue/worker.py": 1,

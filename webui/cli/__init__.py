@@ -7,7 +7,7 @@ compare.py         compare
 
 jobkit.py          the table of all commands; __main__.py runs it
 terminal.py        prints, with control characters escaped
-common.py          errors, warnings and progress, for the commands for learners and teachers
+common.py          errors and warnings, for the commands for learners and teachers
 own_exercises.py   their option `--exercises`
 serve.py           serves the board, for lab, build and board
 """

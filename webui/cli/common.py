@@ -1,7 +1,4 @@
-"""Error handling, warnings and progress helpers that the commands for learners and teachers share.
-
-A *rehearsal* is an exercise against the clock without hints, begun by `jobkit start --no-hints`.
-"""
+"""Error handling and warnings that the commands for learners and teachers share."""
 
 from collections.abc import Callable
 from functools import wraps
@@ -10,16 +7,11 @@ from typing import ParamSpec, TypeVar
 
 import click
 
-from exercises.checking import is_in_no_hints_challenge, is_original_unfinished, read_epoch_seconds, save
-from exercises.course import COURSE, OWN_QUEUE, PART_TWO, PAY_ONCE_NAME
-from exercises.course.progress import Progress, describe_timer, hash_answer, list_exercise_folders
 from exercises.escaping import escape_and_truncate
-from exercises.grader import IN_BROWSER, ExerciseError
-from exercises.grader.judging.answers import FOLDER, AnswerFile, find_relative_work_folder
-from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load
-from exercises.migration import describe_change, migrate_answers
-from jobqueue.installation import jobkit
-from webui.cli.terminal import print_to_stderr, say
+from exercises.grader import ExerciseError
+from exercises.grader.judging.answers import FOLDER, find_relative_work_folder
+from exercises.migration import migrate_answers
+from webui.cli.terminal import print_to_stderr
 
 NO_SANDBOX = (
     "Your code runs in a separate process with limits. This isn't a sandbox: check only code that you trust."
@@ -53,12 +45,6 @@ def with_one_line_errors(command: Callable[P, R]) -> Callable[P, R]:
     return run
 
 
-def save_progress_or_warn(progress: Progress) -> None:
-    """Save the learner's progress, and print a warning for each problem."""
-    for warning in save(progress):
-        warn(warning)
-
-
 def warn(text: str | None) -> None:
     """Print a warning to standard error, unless `text` is empty or None."""
     if text:
@@ -80,129 +66,3 @@ def print_migration(work: Path) -> None:
     """Rename the answers in a work folder if they need it, and say so on standard error."""
     for sentence in migrate_answers(work / FOLDER):
         print_to_stderr(sentence)
-
-
-def find_named_or_current_exercise(name: str | None) -> Exercise:
-    """Return the exercise called `name`, or the learner's current exercise if `name` is None.
-
-    The name of the step "Pay once" stands for the exercise that has this step.
-    """
-    if name == PAY_ONCE_NAME and not IN_BROWSER:  # a notebook in a browser doesn't have the step's scene
-        return find(OWN_QUEUE)
-    return find_current_exercise() if name is None else _find_named_exercise(name)
-
-
-def find_named_or_last_exercise(name: str | None) -> Exercise:
-    """Return the exercise called `name`, or the learner's most recent exercise if `name` is None.
-
-    Unlike the current exercise, that stays the same after a pass, and is never one that jobkit has picked.
-    """
-    if name is not None:
-        return _find_named_exercise(name)
-    progress = Progress.read(find_relative_work_folder())
-    progress.require_readable()
-    if last := _find_last_exercise(progress):
-        return last
-    raise ExerciseError(f"Pass the name of an exercise. `{jobkit()} list` shows them all.")
-
-
-def _find_last_exercise(progress: Progress) -> Exercise | None:
-    """Return the exercise that the learner worked on last, or None if there is none or it's gone."""
-    return next((load(folder) for folder in folders() if get_exercise_id(folder) == progress.last), None)
-
-
-def _find_named_exercise(name: str) -> Exercise:
-    exercise = _find_exercise_by_name_or_file(name)
-    _reject_non_answer_file(name, exercise)
-    return exercise
-
-
-def _find_exercise_by_name_or_file(name: str) -> Exercise:
-    try:
-        return find(name)
-    except ExerciseError as error:
-        path = Path(name)
-        if path.suffix == ".py" and path.is_file() and not describe_change(path.stem):
-            raise ExerciseError(
-                f"{error} Only the file that `jobkit start` wrote counts as your answer."
-            ) from error
-        raise
-
-
-def _reject_non_answer_file(name: str, exercise: Exercise) -> None:
-    """Raise `ExerciseError` if `name` is a Python file other than the exercise's answer file.
-
-    Otherwise the learner would think that the report is about the file that they named.
-    """
-    answer = AnswerFile.of(exercise, find_relative_work_folder()).path
-    named_path = Path(name)
-    if named_path.suffix == ".py" and named_path.is_file() and named_path.resolve() != answer.resolve():
-        raise ExerciseError(
-            f"This command works only on {answer}, and {name} is a different file. Copy your code into the "
-            f"first file, then pass {exercise.short} as the name."
-        )
-
-
-def find_current_exercise() -> Exercise:
-    """Return the exercise for a command that names none: the one in progress, or else the course's next.
-
-    Raises:
-        ExerciseError: Nothing is in progress, and the course's exercises have all passed.
-    """
-    progress = Progress.read(find_relative_work_folder())
-    progress.require_readable()
-    exercise = _find_last_exercise(progress)
-    if exercise is None or _is_finished(exercise, progress):
-        exercise = _find_unpassed_exercise(progress)
-
-    answer = AnswerFile.of(exercise, find_relative_work_folder())
-    if exercise.origin and not answer.read_learner_code(exercise) and is_original_unfinished(exercise, answer):
-        return exercise.origin
-    return exercise
-
-
-def _find_unpassed_exercise(progress: Progress) -> Exercise:
-    """Return an exercise that the learner has begun, or else the next one of their shortcut or the course."""
-    steps = [*list_exercise_folders(progress.course.chosen), *list_exercise_folders(COURSE)]
-    begun = [folder for folder in (*steps, *folders()) if get_exercise_id(folder) in progress.exercises]
-    for folder in (*begun, *steps):
-        is_skipped = get_exercise_id(folder) == OWN_QUEUE and progress.has_skipped_part_one()
-        if not progress.has_passed(get_exercise_id(folder)) and not is_skipped:
-            return load(folder)
-    raise ExerciseError(
-        f"You've passed the course's exercises. Pass the name of an exercise. `{jobkit()} list` shows them all."
-    )
-
-
-def _is_finished(exercise: Exercise, progress: Progress) -> bool:
-    """Return whether an answer passed its last check, hasn't been edited since, and has no step left."""
-    if exercise.id == OWN_QUEUE and progress.is_at_last_step() and PART_TWO not in progress.exercises:
-        return False
-    state = progress.of(exercise.id)
-    if state.clock is not None and state.took is None:  # the clock was restarted after the pass
-        return False
-    answer = AnswerFile.of(exercise, find_relative_work_folder())
-    if not answer.path.is_file():
-        return state.has_passed
-    return state.passed and state.answer == hash_answer(answer.read(exercise))
-
-
-def print_challenge_clock(progress: Progress, exercise: Exercise) -> None:
-    """Print the state of a timed exercise's clock, if the clock was started."""
-    if clock_state := describe_timer(progress.of(exercise.id), exercise, read_epoch_seconds()):
-        say(clock_state)
-
-
-def reject_during_rehearsal(progress: Progress, exercise: Exercise, what: str) -> None:
-    """Raise `ExerciseError` while the learner's `--no-hints` clock runs for this exercise.
-
-    Commands that would reveal the solution call this. `what` names the help that is withheld, such as "hints".
-    The message also says how to restart the clock with hints.
-    """
-    if is_in_no_hints_challenge(progress, exercise):
-        minutes = progress.of(exercise.id).minutes
-        clock_flag = f"--minutes {minutes}" if minutes else "--clock"
-        raise ExerciseError(
-            f"You're rehearsing {exercise.short}, so you get no {what} until you pass or the time is up. To "
-            f"restart the clock with hints: {jobkit()} start {exercise.as_argument} {clock_flag}"
-        )

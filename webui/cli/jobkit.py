@@ -29,7 +29,7 @@ GROUPS = {
         "build": Subcommand(
             "learn.build", "build", "Build your own queue in the browser, and try to break it."
         ),
-        "list": Subcommand("learn.exercises", "list_", "List all exercises."),
+        "list": Subcommand("learn.progress", "list_", "List all exercises."),
         "start": Subcommand("learn.exercises", "start", "Start an exercise by creating answers/NAME.py."),
         "check": Subcommand("learn.check", "check", "Check your code for an exercise."),
         "hint": Subcommand("learn.exercises", "hint", "Show the next hint about what the last check found."),

@@ -7,16 +7,9 @@ import os
 import threading
 from pathlib import Path
 
-from exercises.checking import (
-    Original,
-    Verdict,
-    find_rehearsed_exercise,
-    is_in_no_hints_challenge,
-    save,
-    start_from_kit_queue,
-)
+from exercises.checking import Original, Verdict, save, start_from_kit_queue
 from exercises.course import FINALE_STORY, PAY_ONCE, PAY_ONCE_FOLLOWS
-from exercises.course.progress import Progress
+from exercises.course.progress import Progress, is_in_no_hints_challenge, list_rehearsed_exercises
 from exercises.grader.judging.answers import AnswerFile
 from exercises.grader.judging.catalogue import Exercise
 from webui.cli.learn.pytest_setup import write_conftest
@@ -122,7 +115,7 @@ class Workbench:
 
     def offers_kit_queue(self) -> bool:
         """Return whether the learner can begin part two from the kit's queue, instead of waiting."""
-        return self.waits_for_part_one() and find_rehearsed_exercise(self.progress()) is None
+        return self.waits_for_part_one() and not list_rehearsed_exercises(self.progress())
 
     def start_from_kit_queue(self) -> None:
         """Create the answer from the kit's queue, if that is on offer."""

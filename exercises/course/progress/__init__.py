@@ -8,6 +8,7 @@ outlook.py            what comes next: a lesson, a task, an exercise, or the res
 built.py              what the learner has built, for the course's last screen
 ending.py             that screen's summary
 challenge.py          the clock of a timed challenge
+rehearsals.py         whether the learner is in a timed challenge without hints
 portable.py           export and import
 table.py              what `jobkit progress` prints
 """
@@ -49,6 +50,11 @@ from exercises.course.progress.outlook import (
 )
 from exercises.course.progress.portable import export_progress, import_progress
 from exercises.course.progress.progress_file import Progress, hash_answer
+from exercises.course.progress.rehearsals import (
+    is_in_no_hints_challenge,
+    list_rehearsed_exercises,
+    read_epoch_seconds,
+)
 from exercises.course.progress.standing import STORY, Standing
 from exercises.course.progress.table import build_progress_table
 
@@ -81,11 +87,14 @@ __all__ = [
     "has_solved_worker",
     "hash_answer",
     "import_progress",
+    "is_in_no_hints_challenge",
     "lesson_before_task",
     "list_exercise_folders",
     "list_finished_queue_features",
     "list_passed_work",
+    "list_rehearsed_exercises",
     "list_steps_after_exercise",
+    "read_epoch_seconds",
     "record_win",
     "start_timer",
     "summarize_course",

@@ -8,13 +8,13 @@ from exercises.course.progress.exercise_progress import ExerciseProgress
 from exercises.course.progress.mission_wins import build_missions_won_line
 from exercises.course.progress.outlook import list_exercise_folders
 from exercises.course.progress.progress_file import Progress
-from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.catalogue import Outline, load
 from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
 
 
 def build_progress_table(
-    groups: Mapping[str, list[Exercise]], progress: Progress, rehearsed: Collection[str] = ()
+    groups: Mapping[str, list[Outline]], progress: Progress, rehearsed: Collection[str] = ()
 ) -> list[Line]:
     """Return the table of exercises under their headings, with the course's total and past mistakes.
 
@@ -35,7 +35,7 @@ def build_progress_table(
     return [*rows, *sums, *_format_past_mistakes(unrehearsed, progress)]
 
 
-def _build_course_total(exercises: list[Exercise], progress: Progress) -> Line:
+def _build_course_total(exercises: list[Outline], progress: Progress) -> Line:
     """Return the line that adds up the course's exercises, without optional practice or a teacher's."""
     course_folders = list_exercise_folders(COURSE)
     counted = [exercise for exercise in exercises if exercise.folder in course_folders]
@@ -44,7 +44,7 @@ def _build_course_total(exercises: list[Exercise], progress: Progress) -> Line:
     return Line(f"{best} of {possible} points in the course.", "strong")
 
 
-def _format_exercise_state(exercise: Exercise, begun: ExerciseProgress | None) -> str:
+def _format_exercise_state(exercise: Outline, begun: ExerciseProgress | None) -> str:
     if begun is None:
         return "-"
     if not begun.has_passed:
@@ -54,13 +54,16 @@ def _format_exercise_state(exercise: Exercise, begun: ExerciseProgress | None) -
     return "done"
 
 
-def _format_past_mistakes(exercises: list[Exercise], progress: Progress) -> Iterator[Line]:
+def _format_past_mistakes(outlines: list[Outline], progress: Progress) -> Iterator[Line]:
     """Yield lines with the number of checks that the learner has failed so far, and the diagnosed mistakes."""
     broken = 0
     mistakes = []
-    for exercise in exercises:
+    for outline in outlines:
         # It has the names of failed checks as well as the ids of diagnosed mistakes.
-        met = progress.exercises.get(exercise.id, ExerciseProgress()).met
+        met = progress.exercises.get(outline.id, ExerciseProgress()).met
+        if not met:
+            continue
+        exercise = load(outline.folder)
         mistakes += [
             f"{exercise.short}: {mistake.title}" for name in met if (mistake := exercise.find_mistake(name))
         ]

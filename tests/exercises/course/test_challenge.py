@@ -8,8 +8,7 @@ from pathlib import Path, PurePath
 import pytest
 from click.testing import CliRunner, Result
 
-from exercises.checking import rehearsals
-from exercises.course.progress import challenge
+from exercises.course.progress import challenge, rehearsals
 from exercises.course.progress.exercise_progress import ExerciseProgress
 from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import Exercise, find

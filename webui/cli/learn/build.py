@@ -10,14 +10,9 @@ from exercises.course import OWN_QUEUE, PART_TWO
 from exercises.course.progress import Progress
 from exercises.grader.judging.answers import AnswerFile, can_start_from_kit, find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise, find
-from webui.cli.common import (
-    NO_SANDBOX,
-    find_current_exercise,
-    save_progress_or_warn,
-    with_migrated_answers,
-    with_one_line_errors,
-)
+from webui.cli.common import NO_SANDBOX, with_migrated_answers, with_one_line_errors
 from webui.cli.learn.board_link import FIRST_PAGE_SECONDS, board_with, get_editor_path
+from webui.cli.learn.current import find_current_exercise, save_progress_or_warn
 from webui.cli.learn.pytest_setup import write_conftest
 from webui.cli.own_exercises import own_exercises
 from webui.cli.serve import PORT, serve_board, wait_for_ctrl_c

@@ -39,13 +39,8 @@ from exercises.grader.reports import (
 )
 from exercises.grader.running import replay as replay_race
 from jobqueue.installation import jobkit
-from webui.cli.common import (
-    NO_SANDBOX,
-    find_named_or_current_exercise,
-    warn,
-    with_migrated_answers,
-    with_one_line_errors,
-)
+from webui.cli.common import NO_SANDBOX, warn, with_migrated_answers, with_one_line_errors
+from webui.cli.learn.current import find_named_or_current_exercise
 from webui.cli.learn.pytest_setup import write_conftest
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, say_lines, show

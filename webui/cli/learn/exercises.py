@@ -1,4 +1,4 @@
-"""The commands `jobkit list`, `start`, `hint` and `reset`.
+"""The commands `jobkit start`, `hint` and `reset`.
 
 Each one parses its arguments, calls the grader, and prints the result.
 """
@@ -11,19 +11,17 @@ from exercises.checking import (
     about_the_copy,
     build_hint_output,
     describe_kit_queue_offer,
-    find_rehearsed_exercise,
     is_original_unfinished,
-    read_epoch_seconds,
     start_from_kit_queue,
 )
 from exercises.course import OWN_QUEUE, PART_TWO, PAY_ONCE_NAME
 from exercises.course.progress import (
     MAX_MINUTES,
     Progress,
-    format_build_command,
     format_pay_once_command,
-    group_exercise_folders,
     hash_answer,
+    list_rehearsed_exercises,
+    read_epoch_seconds,
     start_timer,
 )
 from exercises.grader import ExerciseError
@@ -33,44 +31,22 @@ from exercises.grader.judging.answers import (
     can_start_from_kit,
     find_relative_work_folder,
 )
-from exercises.grader.judging.catalogue import Exercise, find, folders, get_exercise_id, load_valid_exercises
+from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.lines import wrap_lines
 from exercises.grader.reports import build_exercise_intro
 from jobqueue.installation import jobkit
-from webui.cli.common import (
+from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
+from webui.cli.learn.current import (
     find_current_exercise,
     find_named_or_current_exercise,
     find_named_or_last_exercise,
     print_challenge_clock,
     reject_during_rehearsal,
     save_progress_or_warn,
-    warn,
-    with_migrated_answers,
-    with_one_line_errors,
 )
 from webui.cli.learn.pytest_setup import describe_pytest_usage, write_conftest
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
-
-
-@click.command("list", epilog=format_examples("jobkit list"))
-@own_exercises
-@with_one_line_errors
-@with_migrated_answers
-def list_() -> None:
-    """List all exercises, in the course's order."""
-    progress = Progress.read(find_relative_work_folder())
-    width = max(len(get_exercise_id(folder)) for folder in folders())
-    for heading, group in group_exercise_folders().items():
-        say(f"{heading}:")
-        working, problems = load_valid_exercises(group)
-        for problem in problems:
-            warn(problem)
-        for exercise in working:
-            done = " (done)" if progress.has_passed(exercise.id) else ""
-            say(f"{exercise.id:<{width}}  {exercise.title}, {exercise.points} points{done}")
-        say()
-    say(f"To work on your own queue: {format_build_command()}. For any other exercise: {jobkit()} start NAME")
 
 
 @click.command(
@@ -141,7 +117,7 @@ def _confirm_kit_queue(exercise: Exercise, *, yes: bool) -> bool:
     answer.require_no_own_work(exercise)
     progress = Progress.read(find_relative_work_folder())
     progress.require_readable()
-    if rehearsed := find_rehearsed_exercise(progress):
+    for rehearsed in list_rehearsed_exercises(progress):
         reject_during_rehearsal(progress, rehearsed, "solution")
     if yes:
         return True

@@ -16,8 +16,9 @@ from exercises.grader.lines import Line, wrap_lines
 from exercises.missions import Mission, Move, find_mission, played
 from exercises.missions.proofs import proofs
 from exercises.missions.search import search
-from webui.cli.common import save_progress_or_warn, with_one_line_errors
+from webui.cli.common import with_one_line_errors
 from webui.cli.learn import mission_lines
+from webui.cli.learn.current import save_progress_or_warn
 from webui.cli.terminal import format_examples, say, show
 
 HINT_SECONDS = 5.0  # how long the search for a hint can take

@@ -1,16 +1,14 @@
-"""`jobkit progress`: shows, exports and imports the learner's progress in the course.
+"""`jobkit progress` shows, exports and imports the learner's progress, and `jobkit list` lists the exercises.
 
 A *path* is the course, or a shortcut through it. An `Idea` is a lesson's entry in
 the course. `Standing` is the learner's progress in the lessons, and `Outlook` holds their next steps.
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import chain
 from pathlib import Path
 
 import click
 
-from exercises.checking import is_in_no_hints_challenge
 from exercises.course import PART_ONE_SKILLS, PATHS, PAY_ONCE, READ_AT_THE_END, WHOLE_COURSE, Idea, task_words
 from exercises.course.progress import (
     Outlook,
@@ -22,21 +20,42 @@ from exercises.course.progress import (
     export_progress,
     find_optional_exercise,
     find_readme,
+    format_build_command,
     format_pay_once_command,
     group_exercise_folders,
     import_progress,
+    list_rehearsed_exercises,
     summarize_course,
     titled,
     work_shown,
 )
 from exercises.grader.judging.answers import find_relative_work_folder
-from exercises.grader.judging.catalogue import load_valid_exercises
+from exercises.grader.judging.catalogue import folders, get_exercise_id, read_outlines
 from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
 from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, say, show
-from webui.course.questions import list_missed_questions
+
+
+@click.command("list", epilog=format_examples("jobkit list"))
+@own_exercises
+@with_one_line_errors
+@with_migrated_answers
+def list_() -> None:
+    """List all exercises, in the course's order."""
+    progress = Progress.read(find_relative_work_folder())
+    width = max(len(get_exercise_id(folder)) for folder in folders())
+    for heading, group in group_exercise_folders().items():
+        say(f"{heading}:")
+        working, problems = read_outlines(group)
+        for problem in problems:
+            warn(problem)
+        for exercise in working:
+            done = " (done)" if progress.has_passed(exercise.id) else ""
+            say(f"{exercise.id:<{width}}  {exercise.title}, {exercise.points} points{done}")
+        say()
+    say(f"To work on your own queue: {format_build_command()}. For any other exercise: {jobkit()} start NAME")
 
 
 @click.command(
@@ -81,14 +100,11 @@ def progress(target: Path | None, source: Path | None, path: str | None = None) 
         say(f"Written: {target}")
 
     groups = {}
-    for heading, folders in group_exercise_folders().items():
-        groups[heading], problems = load_valid_exercises(folders)
+    for heading, group in group_exercise_folders().items():
+        groups[heading], problems = read_outlines(group)
         for problem in problems:
             warn(problem)
-    # The exercises that the learner is doing right now against the clock, with --no-hints.
-    rehearsed = [
-        exercise.id for exercise in chain(*groups.values()) if is_in_no_hints_challenge(saved, exercise)
-    ]
+    rehearsed = [exercise.id for exercise in list_rehearsed_exercises(saved)]
     show(build_progress_table(groups, saved, rehearsed))
     ahead = build_outlook(saved)
     show(_list_path_lessons(saved))
@@ -107,8 +123,11 @@ def _list_path_lessons(saved: Progress) -> Iterator[Line]:
     for title, lessons in path.parts.items():
         yield Line(title, "strong")
         yield from (_build_lesson_line(lesson, saved) for lesson in lessons)
-    if list_missed_questions(standing):
-        yield Line(f"To retry the questions that you got wrong: {jobkit()} review")
+    if standing.missed:
+        from webui.course.questions import list_missed_questions  # noqa: PLC0415 - the stories are slow to load
+
+        if list_missed_questions(standing):  # a saved question may be gone
+            yield Line(f"To retry the questions that you got wrong: {jobkit()} review")
 
 
 def _build_lesson_line(lesson: Idea, saved: Progress) -> Line:

@@ -8,7 +8,8 @@ from exercises.course import MAX_OFFERED_GUESSES
 from exercises.course.progress import Progress
 from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.lines import Line, wrap_lines
-from webui.cli.common import save_progress_or_warn, warn, with_one_line_errors
+from webui.cli.common import warn, with_one_line_errors
+from webui.cli.learn.current import save_progress_or_warn
 from webui.cli.terminal import format_examples, say, show
 from webui.course.questions import Question, list_missed_questions
 

@@ -8,13 +8,8 @@ from exercises.grader.judging.answers import find_relative_work_folder
 from exercises.grader.judging.catalogue import Exercise
 from exercises.grader.lines import Line, wrap_lines
 from jobqueue.installation import jobkit
-from webui.cli.common import (
-    find_named_or_last_exercise,
-    reject_during_rehearsal,
-    warn,
-    with_migrated_answers,
-    with_one_line_errors,
-)
+from webui.cli.common import warn, with_migrated_answers, with_one_line_errors
+from webui.cli.learn.current import find_named_or_last_exercise, reject_during_rehearsal
 from webui.cli.own_exercises import own_exercises
 from webui.cli.terminal import format_examples, print_to_stderr, say_lines, show
 

@@ -10,14 +10,9 @@ from exercises.grader.judging.answers import MAX_ANSWER_BYTES, AnswerFile, find_
 from exercises.grader.judging.catalogue import Exercise, find
 from exercises.grader.lines import Line
 from jobqueue.installation import jobkit
-from webui.cli.common import (
-    NO_SANDBOX,
-    find_named_or_current_exercise,
-    warn,
-    with_migrated_answers,
-    with_one_line_errors,
-)
+from webui.cli.common import NO_SANDBOX, warn, with_migrated_answers, with_one_line_errors
 from webui.cli.learn.check import check_answer_and_save_progress, check_new_pay, is_all_done, show_report
+from webui.cli.learn.current import find_named_or_current_exercise
 from webui.cli.learn.exercises import begin_exercise
 from webui.cli.learn.file_changes import read_when_stable, watch_file
 from webui.cli.own_exercises import own_exercises

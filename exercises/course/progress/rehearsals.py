@@ -7,13 +7,13 @@ from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.catalogue import Exercise, folders, get_exercise_id, load_valid_exercises
 
 
-def find_rehearsed_exercise(progress: Progress) -> Exercise | None:
-    """Return an exercise that the learner is rehearsing right now, or None."""
+def list_rehearsed_exercises(progress: Progress) -> list[Exercise]:
+    """Return the exercises that the learner is rehearsing right now."""
     timed = {name for name, state in progress.exercises.items() if state.no_hints}
     exercises, _problems = load_valid_exercises(
         folder for folder in folders() if get_exercise_id(folder) in timed
     )
-    return next((exercise for exercise in exercises if is_in_no_hints_challenge(progress, exercise)), None)
+    return [exercise for exercise in exercises if is_in_no_hints_challenge(progress, exercise)]
 
 
 def is_in_no_hints_challenge(progress: Progress, exercise: Exercise) -> bool:
