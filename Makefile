@@ -11,7 +11,6 @@ ESLINT := $(VENV)/eslint/node_modules
 FIND_KIT := [ "$$(uname)" != Darwin ] && $(BIN)/python -P -c 'import jobqueue' 2>/dev/null || export PYTHONPATH="$$PWD$${PYTHONPATH:+:$$PYTHONPATH}";
 # Plugins are named: in a plugin that it finds by itself, pytest rewrites every module, once in each process.
 PYTEST := $(FIND_KIT) $(BIN)/python -m pytest --disable-plugin-autoload -p xdist -p timeout --need-tools
-ALL_PLUGINS := -p playwright -p hypothesispytest
 # One more process than there are processors (tests/conftest.py); a file's tests stay together, they share what was graded once. Files come
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
@@ -37,24 +36,24 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/project/test_manual.py tests/contract
 
 test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long and not slow"
+	@$(PYTEST) $(SIDE_BY_SIDE) -m "not long and not slow"
 
 slow: $(OTHER_QUEUES) ## the tests of a folder or a file, with the slow ones: TESTS=tests/http
 	@ls -d tests $(filter tests/%,$(subst ::, ,$(TESTS))) >/dev/null   # xdist would not name a mistyped path
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" $(TESTS)
+	@$(PYTEST) $(SIDE_BY_SIDE) -m "not long" $(TESTS)
 
 check-commit: | plan-check-commit $(OTHER_QUEUES) ## CI's check of each commit: lint, types, make test, then a part of the slow tests
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
 	@$(MAKE) --no-print-directory test
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "slow and not weekly and not long" --durations=25
+	@$(PYTEST) $(SIDE_BY_SIDE) -m "slow and not weekly and not long" --durations=25
 
 check: | plan-check $(OTHER_QUEUES) ## CI's check of each week and release: all but the heavy runs
 	@$(MAKE) --no-print-directory -j2 lint types notebooks-clean
 	@$(FIND_KIT) $(BIN)/jobkit verify
-	@$(PYTEST) $(ALL_PLUGINS) $(SIDE_BY_SIDE) -m "not long" --durations=25
+	@$(PYTEST) $(SIDE_BY_SIDE) -m "not long" --durations=25
 
 check-long: | plan-check-long $(OTHER_QUEUES) ## the heavy runs: soaks, long walks, many seeds
-	@$(PYTEST) $(ALL_PLUGINS) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
+	@$(PYTEST) -n auto -vv -m long --timeout=0 --durations=0 --durations-min=1
 
 coverage: $(READY) ## the branches of the queue in memory that its contract tests don't take
 	@$(BIN)/coverage run -m pytest -m "not long and not store" --ignore tests/contract/test_schedules.py tests/contract

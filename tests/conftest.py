@@ -8,6 +8,7 @@ import sys
 import threading
 from collections import Counter
 from functools import partial
+from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
 import pytest
@@ -67,8 +68,13 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
     """Add the flags. Golden files are rewritten only when somebody asks for it."""
+    # pyproject.toml turns these plugins off, for a learner's answers.
+    for package, plugin in {"hypothesis": "hypothesispytest", "playwright": "playwright"}.items():
+        if find_spec(package):
+            pluginmanager.unblock(plugin)
+            pluginmanager.load_setuptools_entrypoints("pytest11", plugin)
     parser.addoption("--need-tools", action="store_true", help="fail if a test file's tool isn't installed")
     parser.addoption(
         "--rewrite",
@@ -87,7 +93,7 @@ def pytest_configure(config: pytest.Config) -> None:
     if config.getoption("--rewrite"):
         os.environ["JOBKIT_WRITE_GOLDEN"] = "1"
     if config.pluginmanager.has_plugin("hypothesispytest"):
-        from hypothesis import HealthCheck, settings  # noqa: PLC0415 - `make fast` does without
+        from hypothesis import HealthCheck, settings  # noqa: PLC0415 - it may not be installed
 
         # The same examples each time: a failure shows on every machine. A busy one draws them slowly.
         steady = settings(derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
