@@ -147,3 +147,14 @@ def test_the_files_work_when_they_are_copied_into_a_new_project(tmp_path):
     python("manage.py", "makemigrations")
     assert "memory://" in python("-m", "celery", "-A", "mysite", "report")
     assert "points is 20, not 10" in python("manage.py", "test")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("live")
+def test_a_view_that_calls_the_task_itself_still_waits_for_the_email():
+    session = run(NAME, FILES)
+    session.run("view", CELLS["fast-view"].replace("send_receipt.delay(", "send_receipt("))
+    shop = session.names["shop"]
+    assert shop.place_order().outcome == "the page, 1 email"
+    (result,) = shop.results.values()
+    assert result["seconds"] >= 2
