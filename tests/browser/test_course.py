@@ -1,5 +1,7 @@
 """The course in a browser: from the map through a lesson and a story to the review."""
 
+from threading import Event
+
 import pytest
 from playwright.sync_api import expect
 
@@ -14,6 +16,22 @@ def with_outputs(monkeypatch):
     monkeypatch.setattr("webui.app.read_cached_outputs", run_lesson)
     with served() as address:
         yield address
+
+
+def test_a_lessons_text_can_be_read_while_its_code_runs_for_the_first_time(page, monkeypatch):
+    may_run = Event()
+    monkeypatch.setattr("webui.app.read_cached_outputs", lambda _: None)
+    monkeypatch.setattr("webui.app.run_lesson", lambda name: may_run.wait() and run_lesson(name))
+    monkeypatch.setattr("webui.serving.background.MAX_WAIT_SECONDS", 500)
+    with served() as address:
+        try:
+            first = page.goto(f"{address}/lessons/life_of_a_job#at-check", wait_until="commit").text()
+        finally:
+            may_run.set()
+        assert "running for the first time" in first
+        assert "The life of a job" in first
+        expect(page.locator("[data-question]").first).to_be_attached()
+        expect(page.locator("#running")).to_have_count(0)
 
 
 @pytest.mark.pages("course/home.html", "course/review.html", "course/list.html", "lesson.html", "exercise.html")

@@ -107,17 +107,18 @@ def lesson(name: str) -> Response:
     # The outputs are made for notebooks, so their styles are inline. They're the kit's own, so that's safe.
     response.headers["Content-Security-Policy"] = build_content_policy(inline_styles=True)
     if run.is_running:
-        response.headers["Refresh"] = "1"
+        response.headers["Refresh"] = "1"  # for a browser that doesn't run lesson.js
     return response
 
 
 def _start_or_get_lesson_run(name: str) -> LessonRun:
-    """Return the state of a lesson's background run, after starting it if needed and waiting briefly.
+    """Return the state of a lesson's background run, and start it if needed.
 
+    The first request doesn't wait, so that the learner can read the text while the page's reload waits.
     `create_app` sets up the `BackgroundCache` that runs the lessons.
     """
     try:
-        finished = current_app.extensions["lesson_outputs"].find_or_compute(name)
+        finished = current_app.extensions["lesson_outputs"].find_or_compute(name, waits_at_first=False)
     except LessonFailedError as error:
         return LessonRun({}, failure=str(error))
     return LessonRun(finished[0]) if finished else LessonRun({}, is_running=True)

@@ -65,19 +65,20 @@ class BackgroundCache(Generic[K, V]):
         self._lock = Lock()  # guards `_cache`; never held while a result is computed
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
 
-    def find_or_compute(self, *keys: K) -> list[V] | None:
+    def find_or_compute(self, *keys: K, waits_at_first: bool = True) -> list[V] | None:
         """Return the keys' results, and compute any that are missing.
 
         Return None if they aren't ready within a few seconds, or if too many results are waiting to be
-        computed.
+        computed. Without `waits_at_first`, the call that starts a computation doesn't wait for it.
         """
         futures: dict[K, Future[V]] = {}
         with self._lock:
+            waits = waits_at_first or all(key in self._cache for key in keys)
             for key in keys:
                 if future := self._get_or_start_future(key):
                     futures[key] = future
         is_overloaded = any(key not in futures for key in keys)
-        if is_overloaded or not self._wait_for_futures(futures):
+        if is_overloaded or not self._wait_for_futures(futures, MAX_WAIT_SECONDS if waits else 0):
             return None
         for key, future in futures.items():
             if future.exception():  # this request gets the error, and the next one tries again
@@ -132,13 +133,13 @@ class BackgroundCache(Generic[K, V]):
             Thread(target=self._compute_result, args=(key, future), daemon=True).start()
         return future
 
-    def _wait_for_futures(self, futures: dict[K, Future[V]]) -> bool:
-        """Wait up to `MAX_WAIT_SECONDS` for the futures, and return whether all are done."""
+    def _wait_for_futures(self, futures: dict[K, Future[V]], seconds: float) -> bool:
+        """Wait up to `seconds` for the futures, and return whether all are done."""
         if IN_BROWSER:  # `_start_computation` has started no thread
             for key, future in futures.items():
                 if not future.done():
                     self._compute_result(key, future)
-        return not wait(futures.values(), MAX_WAIT_SECONDS).not_done
+        return not wait(futures.values(), seconds).not_done
 
     def _compute_result(self, key: K, future: Future[V]) -> None:
         try:

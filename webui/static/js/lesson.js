@@ -4,6 +4,9 @@
 import { oldQuestion } from "./migration.js";
 import { record } from "./progress.js";
 
+// The server holds the reload back until the lesson has run. The text stays readable meanwhile.
+if (document.getElementById("running")) addEventListener("load", () => location.reload());
+
 // What was chosen stays in this browser. Where storage is forbidden, the page starts afresh.
 function stored(key, value) {
   try {
