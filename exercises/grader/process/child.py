@@ -106,6 +106,7 @@ class GuardedAnswer(LoadedAnswer):
             patched_primitives.install()
             self._race_control = patched_locks.CONTROL
             self._race_control.has_untraced_code = self._has_foreign_code
+        gc.freeze()  # the previous answer is collected, so later collections can skip what is left
 
     def _run_crash_test(self, order: dict[str, Any]) -> Any:
         """Run the crash test with `JobQueue` temporarily allowed, because the test delivers jobs through it."""
@@ -167,7 +168,7 @@ def main() -> None:
             _exit(0)
 
     channel.listen(on_grader_gone)
-    gc.freeze()  # later collections then skip the kit's own objects, and are quick
+    gc.freeze()  # collections then skip the kit's own objects, and are quick
     channel.reply({"number": 0, "kind": "ready"})
     try:
         while True:
