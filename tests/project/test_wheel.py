@@ -89,7 +89,7 @@ def test_the_installed_command_runs_from_an_empty_folder(installed, tmp_path: Pa
     where = "import jobqueue, webui; print(jobqueue.__file__, webui.__file__)"
     found = subprocess.run([installed / "python", "-c", where], capture_output=True, check=True, **more).stdout  # type: ignore[call-overload]
     assert found.count(str(installed.parent)) == 2
-    manual = "from webui.reading.manual import manual_folder; print(manual_folder())"
+    manual = "from webui.reading.contents import manual_folder; print(manual_folder())"
     found = subprocess.run([installed / "python", "-c", manual], capture_output=True, check=True, **more).stdout  # type: ignore[call-overload]
     for name in (
         "README.md",

@@ -5,7 +5,7 @@ essay.py             a lesson's notebook as the blocks of its page; blocks.py ha
 notebook_cleanup.py  removes from a cell what makes sense only in Jupyter
 outputs.py           runs a lesson in another process, and caches its outputs
 manual.py            the manual
-contents.py          the manual's pages in their order, from the table in docs/README.md
+contents.py          the manual's folder, and its pages in their order, from the table in docs/README.md
 search.py            the passages that the manual's search can find
 source.py            a file of the queue's code
 prose.py             Markdown and code as HTML

@@ -1,11 +1,16 @@
-"""Reads the list of the manual's pages from the table in docs/README.md.
+"""Finds the manual, and reads the list of its pages from the table in docs/README.md.
 
 A new page needs only a row in that table.
 """
 
 import posixpath
 import re
+from functools import cache
+from importlib.metadata import PackageNotFoundError, files
+from pathlib import Path
 from typing import NamedTuple
+
+from webui.jupyter.copies import NOTEBOOKS
 
 _ROW = re.compile(
     r"""
@@ -27,6 +32,23 @@ class Entry(NamedTuple):
     title: str
     name: str
     about: str
+
+
+@cache
+def manual_folder() -> Path | None:
+    """Return the folder that has README.md and docs/, or None if this installation has no manual.
+
+    That folder is the root of the Git checkout, or else the copy inside the installed wheel.
+    """
+    clone = NOTEBOOKS.parent
+    if (clone / "hatch_build.py").is_file() and (clone / "docs").is_dir():
+        return clone
+    # A wheel carries the manual among its metadata: see `extra-metadata` in pyproject.toml.
+    try:
+        copies = (file for file in files("jobkit") or () if file.match("extra_metadata/README.md"))
+    except PackageNotFoundError:
+        return None
+    return next((Path(file.locate()).parent for file in copies), None)
 
 
 def parse_contents_table(table: str) -> list[Entry]:

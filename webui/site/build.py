@@ -10,7 +10,7 @@ from exercises.system.files import rename
 from jobqueue.installation import plain_commands
 from webui.jupyter import lite
 from webui.jupyter.lite_tools import LiteFailedError
-from webui.reading.manual import manual_folder
+from webui.reading.contents import manual_folder
 from webui.reading.outputs import LessonFailedError, Outputs, read_cached_outputs, run_lesson
 from webui.site.bundle import compute_static_folder_name, write_bundle
 from webui.site.files import SiteError, SiteWriter
