@@ -1,5 +1,6 @@
 """Saves what a check has found as the learner's progress."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from difflib import unified_diff
 from functools import partial
@@ -17,7 +18,7 @@ from exercises.grader.judging.answer_session import Answer
 from exercises.grader.judging.answers import KIT_QUEUE_MARK, AnswerFile, can_start_from_kit, is_starter
 from exercises.grader.judging.breakpoints import find_first_breakpoint
 from exercises.grader.judging.catalogue import Exercise
-from exercises.grader.judging.records import Result, Verdict
+from exercises.grader.judging.records import CheckResult, Result, Verdict
 from exercises.grader.judging.stubs import find_last_started_task, has_code_for_task
 from exercises.grader.lines import Line
 from exercises.grader.reports import report
@@ -148,10 +149,15 @@ def check_answer(
     in_cell: bool = False,
     shows_task: bool = False,
     only_changes_count: bool = False,
+    on_check: Callable[[CheckResult], object] = lambda _: None,
 ) -> CheckedAnswer:
-    """Grade a file's text, explain its failure, and save the progress; see `open_attempt` and `record`."""
+    """Grade a file's text, explain its failure, and save the progress; see `open_attempt` and `record`.
+
+    `on_check` gets each check's result as it ends.
+    """
     with open_attempt(exercise, file, text, in_cell=in_cell) as attempt:
-        list(grade(attempt))
+        for check in grade(attempt):
+            on_check(check)
         explanation = explain(attempt)
     return record(attempt, explanation, shows_task=shows_task, only_changes_count=only_changes_count)
 

@@ -125,15 +125,15 @@ def _check_saved_answer(answer: AnswerFile, chosen: Exercise, cell: str, notes: 
 
     if not answer.task.exists():  # the last hint points to this file
         answer.start(chosen)
-    with kernel.status_line() as show_status:
-        show_status("Checking your code ...")
-        display(_run_check_and_build_report(answer, chosen, cell, notes))
+    display(_run_check_and_build_report(answer, chosen, cell, notes))
     return browser.render_report_footer(chosen, answer.path)
 
 
 def _run_check_and_build_report(answer: AnswerFile, chosen: Exercise, cell: str, notes: str) -> Shown:
     shown_before = Progress.read(folder()).of(chosen.id).task_shown
-    check = _run_jobkit_command("check", chosen, "--in-cell", "--as-feedback")
+    with kernel.status_line() as show_status:
+        show_status("Checking your code ...")
+        check = _run_jobkit_command("check", chosen, "--in-cell", "--as-feedback")
     feedback = Feedback.from_output(check.output)
     if (shell := kernel.find_ipython_shell()) is not None:
         notes += _explain_notebook_only_name(feedback.undefined_name, shell)

@@ -65,7 +65,11 @@ class Drag:
         )
 
         def redraw(change: Any) -> None:
-            picture.value = self.draw(change["new"]).html
+            picture.add_class("jobkit-busy")
+            try:
+                picture.value = self.draw(change["new"]).html
+            finally:
+                picture.remove_class("jobkit-busy")
 
         chosen.observe(redraw, "value")
         return ipywidgets.VBox([chosen, picture])

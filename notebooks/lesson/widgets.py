@@ -18,8 +18,9 @@ _WIDGET_STYLE = """
 border-radius:.6em;background:var(--jp-layout-color0,#fff);color:var(--jp-ui-font-color0,#1f2328);
 font-size:14px;font-weight:700}
 .jobkit .jobkit-option:hover{background:var(--jp-layout-color2,#f1ede2)}
+.jobkit .jobkit-busy{opacity:.3;cursor:progress;transition:opacity .2s .3s}
 """
-"""CSS for widgets: it wraps long answers, which ipywidgets would cut off, and styles the options.
+"""CSS for widgets: it wraps long answers, styles the options, and fades a picture that is slow to redraw.
 
 An option looks as it does in a story, but has no shortcut key. In Jupyter, a digit turns a cell into a heading.
 """

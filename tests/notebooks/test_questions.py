@@ -6,6 +6,7 @@ from typing import Any
 import ipywidgets  # type: ignore[import-untyped]
 import lesson  # type: ignore[import-not-found]
 import pytest
+from lesson.display import Shown
 from lesson.questions import FEEDBACK, Quiz  # type: ignore[import-not-found]
 
 from tests.notebooks.conftest import FILES
@@ -167,6 +168,20 @@ def test_a_picture_follows_what_is_dragged() -> None:
     slider.value = 7
     assert "7 jobs" in picture.value
     assert repr(dragged).splitlines()[::4] == ["jobs: 1", "jobs: 5", "jobs: 9"]
+
+
+def test_a_dragged_picture_is_marked_only_while_it_is_redrawn() -> None:
+    marks = []
+
+    def draw(_value):
+        marks.append(picture._dom_classes)
+        raise ZeroDivisionError
+
+    slider, picture = lesson.drag(draw, "jobs", range(1, 10)).slider(Shown("", "")).children
+    with pytest.raises(ZeroDivisionError):
+        slider.value = 7
+    assert marks == [("jobkit-busy",)]
+    assert picture._dom_classes == ()
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,8 @@ could begin a line that looks like ours. No other module prints.
 import logging
 import os
 import re
-from collections.abc import Iterable, Iterator
+import sys
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, TextIO
 
@@ -50,6 +51,26 @@ def show(lines: Iterable["Line"]) -> None:
 def print_to_stderr(text: str) -> None:
     """Print one line to standard error, so that it doesn't mix with output that a program reads."""
     click.echo(escape_and_truncate(text), err=True)
+
+
+@contextmanager
+def status_line() -> Iterator[Callable[[str], None]]:
+    """Yield a function that shows a wait's progress in one short line, which is erased on exit.
+
+    Only a terminal gets the line.
+    """
+    shown = ""
+
+    def replace_line(text: str) -> None:
+        nonlocal shown
+        if sys.stderr is not None and sys.stderr.isatty():
+            click.echo(f"\r{' ' * len(shown)}\r{text}", nl=False, err=True)
+            shown = text
+
+    try:
+        yield replace_line
+    finally:
+        replace_line("")
 
 
 def print_if_open(text: str, out: TextIO) -> None:

@@ -7,6 +7,7 @@ from jobqueue.display.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
+from lesson.kernel import status_line
 from lesson.props.is_your_job_safe.runs import KEYS_TABLE, DatabaseJob, draw_run
 from lesson.puzzles.rounds import Round
 
@@ -43,7 +44,9 @@ def play(send_gift: Callable[..., object]) -> Iterator[Round]:
     yield _play_round(job, "Round 2 of 3: a worker freezes, and wakes up as a zombie", [gift], ["zombie"])
     title = "Round 3 of 3: Ada gives O'Hara 30 points twice, on purpose. Calls can fail, and jobs can overlap"
     gifts = [gift, gift._replace(id="gift 8")]
-    yield _play_round(job, title, gifts, ["crash", "error", "lost_reply", "overlap"])
+    with status_line() as show_status:  # this round has the most runs
+        show_status(f"{title} ...")
+        yield _play_round(job, title, gifts, ["crash", "error", "lost_reply", "overlap"])
 
 
 def _read_points(db: "Connection") -> dict[str, object]:

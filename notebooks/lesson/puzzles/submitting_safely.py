@@ -17,7 +17,7 @@ from jobqueue.display.svg import tag
 from jobqueue.wording import plural
 from lesson.display import Shown
 from lesson.films import draw_panel, render_heading, render_label
-from lesson.kernel import not_in_browser
+from lesson.kernel import not_in_browser, status_line
 from lesson.props.is_your_job_safe.runs import (
     Result,
     Run,
@@ -153,8 +153,10 @@ def play(relay: Callable[..., object]) -> Iterator[Round]:
         relay(db, queue)
 
     _require_stable_keys(relay, start_relay)
-    for plot in _PLOTS:
-        yield _play_round(plot, start_relay)
+    with status_line() as show_status:
+        for plot in _PLOTS:
+            show_status(f"{plot.title} ...")
+            yield _play_round(plot, start_relay)
 
 
 def _require_stable_keys(relay: Callable[..., object], start_relay: Callable[..., object]) -> None:

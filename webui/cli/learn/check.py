@@ -17,6 +17,7 @@ from exercises.checking import (
     COPIED,
     HANG_LABELS,
     CheckedAnswer,
+    CheckResult,
     Result,
     Verdict,
     check_answer,
@@ -43,7 +44,7 @@ from webui.cli.common import NO_SANDBOX, warn, with_migrated_answers, with_one_l
 from webui.cli.learn.current import find_named_or_current_exercise
 from webui.cli.learn.pytest_setup import write_conftest
 from webui.cli.own_exercises import own_exercises
-from webui.cli.terminal import format_examples, say, say_lines, show
+from webui.cli.terminal import format_examples, say, say_lines, show, status_line
 
 if TYPE_CHECKING:
     from webui.cli.learn.pay_once import PayReport
@@ -137,10 +138,18 @@ def check_answer_and_save_progress(
 ) -> CheckedAnswer:
     """Check an answer and save the learner's progress.
 
-    Only warnings are printed. `show_report` prints the result.
+    Only the checks' progress and warnings are printed. `show_report` prints the result.
     """
     write_conftest(answer.path.parent)
-    checked = check_answer(exercise, answer, text, shows_task=shows_task, in_cell=in_cell)
+    ended: set[str] = set()  # by name, since a skipped check can run after all
+    with status_line() as show_status:
+
+        def count(check: CheckResult) -> None:
+            ended.add(check.name)
+            show_status(f"Checking your code: {len(ended)} of {len(exercise.checks)}")
+
+        show_status("Checking your code")
+        checked = check_answer(exercise, answer, text, shows_task=shows_task, in_cell=in_cell, on_check=count)
     for warning in checked.warnings:
         warn(warning)
     return checked
