@@ -82,7 +82,8 @@ class Drag:
             first = self.draw(self.start)
             show_widget(self.slider(first), Shown(tag("b", title) + first.html, f"{title}\n{first.text}"))
         else:
-            display({"text/html": self._repr_html_(), "text/plain": repr(self)}, raw=True)
+            stills = self._draw_still_pictures()
+            display({"text/html": stills.html, "text/plain": stills.text}, raw=True)
 
     def some_values(self, most: int) -> list[Any]:
         """Return at most `most` of the slider's values, evenly spread, and including the start value."""
@@ -94,18 +95,20 @@ class Drag:
         indexes = {round(step * spacing + 0.01) for step in range(count)}
         return [value for index, value in enumerate(self.values) if index in indexes or value == self.start]
 
-    def _draw_still_pictures(self) -> list[tuple[str, Shown]]:
-        """Return a title and a picture for a few values, to show in place of the slider."""
-        return [
+    def _draw_still_pictures(self) -> Shown:
+        """Return the pictures for a few values, each below a title, to show in place of the slider."""
+        pictures = [
             (f"{self.label}: {self.words(value)}", self.draw(value))
             for value in self.some_values(_MAX_STILL_PICTURES)
         ]
+        html = "".join(tag("h4", title) + shown.html for title, shown in pictures)
+        return Shown(html, "\n\n".join(f"{title}\n{shown.text}" for title, shown in pictures))
 
     def __repr__(self) -> str:
-        return "\n\n".join(f"{title}\n{shown.text}" for title, shown in self._draw_still_pictures())
+        return self._draw_still_pictures().text
 
     def _repr_html_(self) -> str:
-        return "".join(tag("h4", title) + shown.html for title, shown in self._draw_still_pictures())
+        return self._draw_still_pictures().html
 
 
 def drag(

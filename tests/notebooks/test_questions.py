@@ -170,6 +170,13 @@ def test_a_picture_follows_what_is_dragged() -> None:
     assert repr(dragged).splitlines()[::4] == ["jobs: 1", "jobs: 5", "jobs: 9"]
 
 
+def test_without_widgets_each_still_picture_is_drawn_once(monkeypatch) -> None:
+    monkeypatch.setenv("JOBKIT_WIDGETS", "0")
+    drawn = []
+    lesson.drag(lambda value: drawn.append(value) or Shown("", ""), "jobs", [1, 2, 3])._ipython_display_()
+    assert drawn == [1, 2, 3]
+
+
 def test_a_dragged_picture_is_marked_only_while_it_is_redrawn() -> None:
     marks = []
 
