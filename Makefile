@@ -107,16 +107,15 @@ picture: $(READY) ## record the manual's pictures and the first lesson's; needs 
 	@$(BIN)/python -m tests.project.film
 	@$(BIN)/python -m tests.project.first_picture
 
-bench: $(READY) ## measure what is promised about cost, as ratios
+bench: $(READY) ## measure what is promised about cost, and how long a user waits
 	@$(BIN)/python tests/benchmarks/core_cost.py
 	@$(BIN)/python tests/benchmarks/selection_cost.py
 	@$(BIN)/python tests/benchmarks/store_cost.py
-	@$(BIN)/python tests/benchmarks/class_cost.py
 	@$(BIN)/python tests/benchmarks/crash_test_cost.py
 	@$(BIN)/python tests/benchmarks/front_page.py
 	@$(BIN)/python tests/benchmarks/own_board.py
-	@$(BIN)/python tests/benchmarks/exercise_page.py
 	@$(BIN)/python tests/benchmarks/https_cost.py
+	@$(BIN)/python -m tests.benchmarks.waits
 
 constraints: $(READY) ## choose new versions for constraints.txt
 	@$(BIN)/python -m pip install --quiet uv
