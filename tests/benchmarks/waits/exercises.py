@@ -1,5 +1,6 @@
 """Every exercise, checked in a terminal and on its page."""
 
+import shutil
 from functools import partial
 
 from exercises.course import PART_TWO
@@ -21,6 +22,7 @@ def start(user, exercise):
 
 
 def check_starter(user, exercise):
+    shutil.copy(user.checkout.folder / "pyproject.toml", user.work)  # in a clone, pytest reads its settings
     start(user, exercise)
     for wait in "pytest answers, first", "pytest answers, again":
         with user.timing(wait):

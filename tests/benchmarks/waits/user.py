@@ -8,7 +8,7 @@ import subprocess
 import sys
 import threading
 import time
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
@@ -27,7 +27,6 @@ from tests.worker.boards import own_data
 
 MAX_SECONDS = 600
 PROGRAMS = {"jobkit": ["-m", "webui.cli"], "pytest": ["-m", "pytest"], "python": []}
-PORTS = range(8750, 8790)
 
 
 class Checkout(NamedTuple):
@@ -48,7 +47,6 @@ class User:
         self.log = home / "output.txt"
         self.work = home / "work"
         self.work.mkdir()
-        self.ports = iter(PORTS)
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("JOBKIT_")}
         python = {"PYTHONPATH": str(checkout.folder), "PYTHONDONTWRITEBYTECODE": "", "PYTHONUNBUFFERED": "1"}
         self.environment = inherited | own_data(home) | python
@@ -106,10 +104,8 @@ class User:
         return self.wait_for(r"(?s)(http://\S+/secret-\S+).*Ctrl-C stops it")[1]
 
     def find_port(self):
-        for port in self.ports:
-            with suppress(OSError), socket.create_server(("127.0.0.1", port)):
-                return port
-        raise OSError(f"no port in {PORTS} is free")
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            return free.getsockname()[1]
 
     def open_browser(self):
         """Return a page in a new browser, whose cache is empty."""
