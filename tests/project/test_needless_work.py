@@ -6,10 +6,13 @@ import subprocess
 import sys
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+from exercises.course.progress import Progress
 from exercises.grader.judging.catalogue import EXERCISES, folders, load, read_outlines
+from webui import create_app
 
 ROOT = Path(__file__).parents[2]
 
@@ -28,6 +31,16 @@ def test_an_overview_loads_no_checks(command, tmp_path):
     imported = list_imported_modules(code, tmp_path)
     assert "exercises.course.progress" in imported
     assert not imported & {"exercises.harness", "exercises.checking", "webui.course"}
+
+
+def test_the_course_page_loads_no_checks_and_plays_no_story(tmp_path, monkeypatch):
+    progress = Progress.read(tmp_path)
+    progress.course.missed = ["story/zombie", "story/gone", "leases_and_expiry/held", "leases_and_expiry/gone"]
+    progress.write()
+    client = create_app({"WORK_FOLDER": tmp_path}).test_client()
+    for needless in "webui.course.map.load", "webui.course.questions._build_story_question":
+        monkeypatch.setattr(needless, Mock(side_effect=AssertionError))
+    assert "2 guesses" in client.get("/course").text
 
 
 def test_an_outline_agrees_with_its_exercise():

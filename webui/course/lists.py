@@ -7,7 +7,7 @@ from flask import render_template
 
 from exercises.course import COURSE, CourseStep, Idea, find_topic_for_exercise
 from exercises.course.progress import Progress, build_outlook, group_exercise_folders
-from exercises.grader.judging.catalogue import Exercise
+from exercises.grader.judging.catalogue import Outline
 from webui.course import learner
 from webui.course.blueprint import course
 from webui.course.map import (
@@ -87,7 +87,7 @@ def all_exercises() -> str:
     )
 
 
-def _build_exercise_entry(exercise: Exercise, progress: Progress) -> ListEntry:
+def _build_exercise_entry(exercise: Outline, progress: Progress) -> ListEntry:
     item = build_exercise_item(exercise, progress)
     if exercise.is_teacher_made:
         return ListEntry(item, exercise.summary, picture="", label=exercise.short)

@@ -29,8 +29,8 @@ def _render_review_page(answered: Question | None, option: str) -> str:
     idea = IDEAS.get(request.args.get("lesson", ""))
     left = list_missed_questions(standing)
     if idea:
-        left = [question for question in left if question.name in standing.list_missed_questions(idea)]
-    question = answered or next(iter(left), None)
+        left = [name for name in left if name in standing.list_missed_questions(idea)]
+    question = answered or next(map(find_question, left), None)
     asked = request.args.get("asked", 0, type=int)  # questions answered in a row; the URL carries the count
     if answered:
         asked += 1

@@ -35,7 +35,7 @@ class Section(NamedTuple):
     code: str
 
 
-@lru_cache(maxsize=128)
+@lru_cache(maxsize=1024)  # the search index reads hundreds of texts in turn, one for each cell of a lesson
 def sections(text: str) -> tuple[Section, ...]:
     r"""Split Markdown into sections at its headings, each with the anchor that `render_markdown` gives it.
 

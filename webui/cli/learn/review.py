@@ -11,7 +11,7 @@ from exercises.grader.lines import Line, wrap_lines
 from webui.cli.common import warn, with_one_line_errors
 from webui.cli.learn.current import save_progress_or_warn
 from webui.cli.terminal import format_examples, say, show
-from webui.course.questions import Question, list_missed_questions
+from webui.course.questions import Question, find_question, list_missed_questions
 
 
 @click.command(epilog=format_examples("jobkit review"))
@@ -20,7 +20,8 @@ def review() -> None:
     """Retry a few questions that you got wrong in lessons and stories."""
     progress = Progress.read(find_relative_work_folder())
     warn(progress.warning)
-    questions = list_missed_questions(progress.course)[:MAX_OFFERED_GUESSES]
+    names = list_missed_questions(progress.course)[:MAX_OFFERED_GUESSES]
+    questions = [question for name in names if (question := find_question(name))]
     if not questions:
         say("There's nothing to review. Questions that you get wrong in a lesson or a story will appear here.")
         return
