@@ -3,6 +3,7 @@
 # ruff: noqa: F811 - imported fixtures
 
 import re
+import zipfile
 from contextlib import contextmanager
 
 import pytest
@@ -31,6 +32,14 @@ def press(page, *moves):
         before = page.url
         page.get_by_role("button", name=move).click()
         page.wait_for_url(lambda url, before=before: url != before)
+
+
+@pytest.mark.usefixtures("top")
+def test_a_visitor_gets_the_bytecode_of_the_standard_library_beside_its_source(folder):
+    with zipfile.ZipFile(folder / "a/b/lite/static/pyodide/python_stdlib.zip") as library:
+        names = set(library.namelist())
+    assert {"asyncio/__init__.pyc", "dataclasses.py", "dataclasses.pyc"} <= names
+    assert "imaplib.pyc" not in names  # no page needs it, so it would only add to the download
 
 
 def test_a_zombie_pays_twice_and_a_mission_is_won_with_one_start_of_python(visitor, top):

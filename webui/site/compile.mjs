@@ -7,6 +7,7 @@ import { pathToFileURL } from "node:url";
 const [folder, ...bundles] = process.argv.slice(2);
 const { loadPyodide } = await import(pathToFileURL(`${folder}/pyodide.mjs`));
 const python = await loadPyodide();
+python.FS.writeFile("/library.zip", readFileSync(`${folder}/python_stdlib.zip`));
 bundles.forEach((bundle, index) => python.FS.writeFile(`/${index}.zip`, readFileSync(bundle)));
 try {
   python.runPython(`
@@ -15,16 +16,17 @@ from pathlib import Path
 from types import SimpleNamespace
 
 TOP = "http://site.invalid/"
+UNCHECKED = py_compile.PycInvalidationMode.UNCHECKED_HASH
 home = Path.cwd()
 sys.path.insert(0, str(home))
-compiled = set()
+imported = set()
 
 def add_bytecode(name):
-    sources = {getattr(module, "__file__", None) or "/" for module in sys.modules.values()} - compiled
-    compiled.update(sources)
+    sources = {getattr(module, "__file__", None) or "/" for module in sys.modules.values()} - imported
+    imported.update(sources)
     with zipfile.ZipFile(name, "a", zipfile.ZIP_DEFLATED) as bundle:
         for source in sorted(source for source in sources if Path(source).is_relative_to(home)):
-            made = Path(py_compile.compile(source, invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH))
+            made = Path(py_compile.compile(source, invalidation_mode=UNCHECKED))
             bundle.write(made, made.relative_to(home))
 
 zipfile.ZipFile("/0.zip").extractall()
@@ -55,9 +57,18 @@ if Path("/1.zip").exists():
         board.work()
         assert replies[-1]["status"] == 200, f"step {step} of build.html answers {replies[-1]['status']}"
     add_bytecode("/1.zip")
+
+# Pyodide's standard library has no bytecode either. In a zip file, Python looks for it beside the source.
+with zipfile.ZipFile("/library.zip", "a", zipfile.ZIP_DEFLATED) as library:
+    for name in library.namelist():
+        source = f"{zipfile.__loader__.archive}/{name}"
+        if source in imported:
+            made = py_compile.compile(library.extract(name, "/tmp"), dfile=source, invalidation_mode=UNCHECKED)
+            library.write(made, f"{name}c")
 `);
 } catch (error) {
   console.error(error.message);
   process.exit(1);
 }
 bundles.forEach((bundle, index) => writeFileSync(bundle, python.FS.readFile(`/${index}.zip`)));
+writeFileSync(`${folder}/python_stdlib.zip`, python.FS.readFile("/library.zip"));

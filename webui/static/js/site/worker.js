@@ -13,7 +13,8 @@ async function load(kit) {
     const python = await loadKit(kit, (share) => listeners.forEach((port) => port.postMessage({ share })));
     return python.runPython(`
 from pyodide.ffi import to_js
-from webui.site.bridge import answer
+from webui.site.bridge import answer, application
+application()  # now, while the page still shows its progress bar
 lambda top, method, url, headers, body: to_js(answer(top, method, url, dict(headers.to_py()), body.to_bytes()))`);
   } catch (error) {
     started = null; // so the visitor can try again
