@@ -130,3 +130,9 @@ def test_it_ends_with_the_process() -> None:
     assert (done.returncode, done.stderr) == (0, "")
     with pytest.raises(urllib.error.URLError):
         get(done.stdout.strip())
+
+
+@pytest.mark.slow
+def test_a_lessons_pinned_board_does_not_import_the_boards_other_pages():
+    code = "import sys, webui.own.notebook; sys.exit('webui.app' in sys.modules)"
+    subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True, timeout=PATIENCE)
