@@ -100,6 +100,16 @@ class Learner:
                 .filter(({ model }) => model.executionCount).map(({ model }) => model.id)"""
         )
 
+    def evaluate_in_kernel(self, expression):
+        return self.page.evaluate(
+            """async (expression) => {
+                const { kernel } = jupyterapp.shell.currentWidget.sessionContext.session;
+                const reply = await kernel.requestExecute({ code: "", user_expressions: { expression } }).done;
+                return reply.content.user_expressions.expression.data["text/plain"];
+            }""",
+            expression,
+        )
+
     def command(self, command):
         self.page.evaluate("command => void jupyterapp.commands.execute(command)", command)
 
@@ -242,6 +252,24 @@ def test_nothing_runs_by_itself_but_the_kits_unchanged_helpers(learner):
     (learner.lessons / "random.py").unlink()
     learner.page.evaluate("dispatchEvent(new Event('focus'))")
     until(lambda: "imports" in learner.list_cells_that_ran())
+
+
+def test_a_new_kernel_loads_the_kit_before_any_cell_unless_a_file_could_replace_a_module(learner):
+    def change(_cells, by_id):
+        by_id["imports"].source += " "  # so that it doesn't run by itself
+
+    def open_and_list_modules(name):
+        learner.change_file(name, change)
+        learner.open(name)
+        wait_for_kernel(learner.page, IDEAS[name].notebook)
+        assert learner.list_cells_that_ran() == []
+        return learner.evaluate_in_kernel("' '.join(__import__('sys').modules)").split()
+
+    assert {"lesson", "webui.own.notebook"} <= set(open_and_list_modules("life_of_a_job"))
+    assert learner.evaluate_in_kernel("'lesson' in globals()") == "False"
+
+    (learner.lessons / "random.py").touch()
+    assert "lesson" not in open_and_list_modules("leases_and_expiry")
 
 
 @pytest.mark.weekly

@@ -393,3 +393,22 @@ def test_a_stored_stand_in_loads_its_jobs_and_gives_way_to_the_learners_queue():
         patch.setattr("lesson.props.your_queue_for_real.project._does_answer_pass", lambda _: True)
         assert Project().warning == ""
     assert "class JobQueue" in Path("answers/my-queue/my_queue.py").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("stored")
+def test_a_kernel_that_has_preloaded_lesson_reports_the_renames_below_its_first_cell():
+    pytest.importorskip("IPython")
+    code = """
+from IPython.core.interactiveshell import InteractiveShell
+shell = InteractiveShell.instance()
+shell.run_cell("import lesson", silent=True)
+shell.run_cell("print('first cell')")
+shell.run_cell("print('second cell')")
+"""
+    environment = os.environ | {"PYTHONPATH": str(NOTEBOOKS), "IPYTHONDIR": "ipython"}
+    output = subprocess.check_output([sys.executable, "-c", code], env=environment, text=True, timeout=PATIENCE)
+
+    first, *renames, last = output.splitlines()
+    assert (first, last) == ("first cell", "second cell")
+    assert "your_own_queue.py" in " ".join(renames)
