@@ -95,7 +95,7 @@ def grade(attempt: Attempt) -> Iterator[CheckResult]:
     if grading is None:  # this runs nothing, and says why the file can't be read
         attempt.result = run(attempt.exercise, attempt.text, attempt.file.path)
         return
-    for check in grading.run(attempt.task_in_view):
+    for check in grading.run(attempt.task_in_view, is_awaited=True):
         has_run = check.verdict not in {Verdict.SKIPPED, Verdict.INCONCLUSIVE}
         if has_run and not check.hidden and check.name not in attempt.printed:
             attempt.printed[check.name] = check.printed or grading.session.printed()

@@ -107,7 +107,7 @@ def replace_grading(monkeypatch, find_result):
     """Let `find_result(exercise, text, path)` stand in for the checks and the diagnosis of a learner's file."""
 
     class KnownGrading(runner.Grading):
-        def run(self, _focus=0):
+        def run(self, _focus=0, **_):
             answer = self.session.answer
             self.found = find_result(self.session.exercise, answer.source.encode(), answer.path)
             self.result = replace(self.found, diagnosis=None)

@@ -7,23 +7,20 @@ time that it took.
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import NamedTuple
 
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.check import Check
-from exercises.grader.judging.check_loop import CheckLoop, run_alone
+from exercises.grader.judging.check_loop import CheckLoop, TimedResult, run_alone
 from exercises.grader.judging.records import CheckResult, Verdict
+from exercises.grader.judging.second_process import SecondProcess
 
 HEAD_START_SECONDS = 2.0
 """How long only the learner's task is checked. Then earlier tasks get equal time, as they can be broken too."""
 
 
-class _EarlyResult(NamedTuple):
-    result: CheckResult
-    seconds: float
-
-
-def run_checks_with_lookahead(session: AnswerSession, focus: int) -> Iterator[CheckResult]:
+def run_checks_with_lookahead(
+    session: AnswerSession, focus: int, second: SecondProcess
+) -> Iterator[CheckResult]:
     """Yield each check's result in the exercise's order.
 
     The checks of the task `focus` also run before their turn, until one of them doesn't pass. Those results are
@@ -34,7 +31,7 @@ def run_checks_with_lookahead(session: AnswerSession, focus: int) -> Iterator[Ch
     waiting = deque(check for check in exercise.checks if check.task == focus and not check.is_random)
     if exercise.kind == "tests":  # the checks of a learner's tests share their findings, so their order matters
         waiting.clear()
-    early: dict[str, _EarlyResult] = {}  # by the check's name
+    early: dict[str, TimedResult] = {}  # by the check's name
     early_seconds = 0.0
 
     loop = CheckLoop(session)
@@ -44,14 +41,15 @@ def run_checks_with_lookahead(session: AnswerSession, focus: int) -> Iterator[Ch
             continue
 
         while waiting and check.task < focus and early_seconds < HEAD_START_SECONDS + session.used_seconds:
-            ahead = _run_early(session, waiting.popleft())
+            later_check = waiting.popleft()
+            ahead = second.take_pass(later_check) or _run_early(session, later_check)
             early[ahead.result.name] = ahead
             early_seconds += ahead.seconds
             if ahead.result.verdict is not Verdict.PASS:
                 waiting.clear()
             yield replace(ahead.result, is_early=True)
 
-        known = early.get(check.name)
+        known = early.get(check.name) or second.take_pass(check)
         if known and known.seconds < session.seconds_left():
             session.used_seconds += known.seconds
             loop.results.append(known.result)
@@ -60,8 +58,8 @@ def run_checks_with_lookahead(session: AnswerSession, focus: int) -> Iterator[Ch
             yield loop.run(check)
 
 
-def _run_early(session: AnswerSession, check: Check) -> _EarlyResult:
+def _run_early(session: AnswerSession, check: Check) -> TimedResult:
     with session.exclude_from_time_limit():
         used_before = session.used_seconds
         result = run_alone(session, check)
-        return _EarlyResult(result, session.used_seconds - used_before)
+        return TimedResult(result, session.used_seconds - used_before)

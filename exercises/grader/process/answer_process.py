@@ -116,7 +116,7 @@ class AnswerProcess:
         stdin, stdout, stderr = get_pipes(self._process)
         nonce = secrets.token_hex(16)  # distinguishes the grader's messages from the answer's output
         self._commands = CommandWriter(stdin)
-        self._replies = ReplyReader(stdout, nonce, self._kill)
+        self._replies = ReplyReader(stdout, nonce, self.kill)
         self._output = OutputReader(stderr, nonce, limits.output_kilobytes * 1_000, self._stop_flood)
 
         settings = {  # `child.main` reads them
@@ -231,7 +231,7 @@ class AnswerProcess:
         """Kill the process and its descendants, and return its exit code."""
         if self._exit_code is not None:
             return self._exit_code
-        self._kill()
+        self.kill()
         try:
             self._exit_code = self._process.wait(timeout=ENDING_SECONDS)
         except subprocess.TimeoutExpired:  # stuck inside the system: it is killed as soon as it comes back
@@ -247,14 +247,15 @@ class AnswerProcess:
                 close_quietly(pipe)
         return self._exit_code
 
-    def _kill(self) -> None:
+    def kill(self) -> None:
+        """Kill the process and its descendants. Unlike `close`, any thread can call this."""
         kill_with_descendants(self._process, self._tree_mark)
 
     def _stop_flood(self) -> None:
         """Kill a process that prints too much, once it has said which line it's running."""
         self._request_stack_dump()
         self._replies.dump.complete.wait(PIPE_SECONDS)
-        self._kill()
+        self.kill()
 
     def _await_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Wait for the reply to the current command.
@@ -281,7 +282,7 @@ class AnswerProcess:
 
     def _read_final_reply(self, stopwatch: Stopwatch) -> dict[str, Any]:
         """Return the reply that a process sent just before it ended. Raise `EOFError` if it sent none."""
-        self._kill()  # else a fork of the answer could keep the pipe open
+        self.kill()  # else a fork of the answer could keep the pipe open
         stopwatch.count(waited=False)
         while reply := self._replies.next_reply(timeout=PIPE_SECONDS):
             if reply["number"] == self._command_number:
