@@ -65,7 +65,10 @@ def report(scenarios, checkouts, rounds):
 )
 @click.option("--rounds", type=click.IntRange(min=1), default=1, help="Report the fastest of this many runs.")
 @click.option(
-    "--only", default="", metavar="TEXT", help="Run only the scenarios with this text in their title."
+    "--only",
+    multiple=True,
+    metavar="TEXT",
+    help="Run only the scenarios with one of these texts in their title.",
 )
 @click.option("--site", "own_site", default="", help="The folder or URL of a site that was built with --lite.")
 @click.option("--site-beside", default="", help="The other checkout's site.")
@@ -80,9 +83,11 @@ def main(*, parts, beside, rounds, only, own_site, site_beside):
 
     scenarios = {}
     for part in parts:
-        scenarios |= {title: scenario for title, scenario in PARTS[part].list_scenarios() if only in title}
+        for title, scenario in PARTS[part].list_scenarios():
+            if not only or any(text in title for text in only):
+                scenarios[title] = scenario
     if not scenarios:
-        raise click.UsageError(f"No scenario has {only!r} in its title.")
+        raise click.UsageError(f"No scenario has {' or '.join(map(repr, only))} in its title.")
 
     for checkout in checkouts:
         warm_up(checkout)

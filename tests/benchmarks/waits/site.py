@@ -11,6 +11,7 @@ from tests.benchmarks.waits.user import wait_until_shown
 from tests.browser.built_site import Host
 
 COUNTS = "[...document.querySelectorAll('[data-count]')].map((count) => count.textContent).join()"
+RECORDING = "document.querySelector('#recording img')"
 
 
 def serve_site(user):
@@ -29,17 +30,16 @@ def visit_front_page(user):
     """Open the front page, and start Python immediately. All times count from the click on the link."""
     site = serve_site(user)
     page = user.open_browser()
-    with user.timing("Python has started"):
-        with user.timing("a job moves"):
+    has_moved = f"before => {COUNTS} !== before"
+    with user.timing("Python has started, and a job moves"):
+        with user.timing("something to watch"):
             with user.timing("the picture"):
                 page.goto(f"{site}/index.html")
                 wait_until_shown(page, "[data-count=running]")
             counts = page.evaluate(COUNTS)
-            start = page.get_by_role("button", name="Play in your browser")
-            if start.is_visible():
-                start.click()
-            page.wait_for_function(f"before => {COUNTS} !== before", arg=counts, polling=50)
-        page.wait_for_function("!document.querySelector('#python')?.checkVisibility()", polling=50)
+            page.click("#python button")
+            page.wait_for_function(f"{has_moved} || {RECORDING}?.naturalWidth", arg=counts, polling=50)
+        page.wait_for_function(has_moved, arg=counts, polling=50)
 
 
 def solve_first_task(user):

@@ -110,7 +110,9 @@ class User:
     def open_browser(self):
         """Return a page in a new browser, whose cache is empty."""
         playwright = self.cleanup.enter_context(sync_playwright())
-        browser = self.cleanup.enter_context(playwright.chromium.launch(executable_path=CHROMIUM))
+        browser = self.cleanup.enter_context(
+            playwright.chromium.launch(executable_path=CHROMIUM, args=["--disable-gpu"])
+        )
         page = browser.new_page(viewport={"width": 1366, "height": 650}, bypass_csp=True)
         page.set_default_timeout(60_000)
         return page
