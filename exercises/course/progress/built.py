@@ -10,7 +10,7 @@ from exercises.course import COURSE, PAY_ONCE, QUEUE_IDS, task_words
 from exercises.course.progress.outlook import format_build_command, group_exercise_folders
 from exercises.course.progress.progress_file import Progress
 from exercises.grader.judging.answers import PROJECT
-from exercises.grader.judging.catalogue import Exercise, get_exercise_id, load_valid_exercises
+from exercises.grader.judging.catalogue import Outline, get_exercise_id, read_outlines
 
 WORKER = "worker.py"
 DIGESTS = ".written.json"
@@ -93,15 +93,15 @@ def _read_saved_file_hashes(project: Path) -> dict[str, str]:
         return {}
 
 
-def _load_begun_exercises(progress: Progress) -> Iterator[Exercise]:
+def _load_begun_exercises(progress: Progress) -> Iterator[Outline]:
     for folders in group_exercise_folders().values():
-        working, _problems = load_valid_exercises(
+        working, _problems = read_outlines(
             folder for folder in folders if get_exercise_id(folder) in progress.exercises
         )
         yield from working
 
 
-def _describe_passed_work(exercise: Exercise, progress: Progress) -> str:
+def _describe_passed_work(exercise: Outline, progress: Progress) -> str:
     """Return an exercise's title if the exercise has passed, or else "".
 
     The exercises in which learners build their own queue can pass in part, so their titles also list the passed

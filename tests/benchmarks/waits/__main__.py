@@ -2,6 +2,7 @@
 
 import sys
 from collections import defaultdict
+from itertools import chain
 from pathlib import Path
 
 import click
@@ -81,11 +82,9 @@ def main(*, parts, beside, rounds, only, own_site, site_beside):
     if "site" in parts and not all(checkout.site for checkout in checkouts):
         raise click.UsageError("To time a site, pass --site. With --beside, pass --site-beside too.")
 
-    scenarios = {}
-    for part in parts:
-        for title, scenario in PARTS[part].list_scenarios():
-            if not only or any(text in title for text in only):
-                scenarios[title] = scenario
+    scenarios = dict(chain.from_iterable(PARTS[part].list_scenarios() for part in parts))
+    if only:
+        scenarios = {title: scenarios[title] for title in scenarios if any(text in title for text in only)}
     if not scenarios:
         raise click.UsageError(f"No scenario has {' or '.join(map(repr, only))} in its title.")
 
