@@ -3,6 +3,8 @@
 from types import SimpleNamespace
 
 import pytest
+from lesson import kernel
+from lesson.puzzles.judging import load_sample_solutions
 
 from tests.notebooks.conftest import run
 from tests.notebooks.puzzling import SOLVED, edited, verdict
@@ -105,3 +107,13 @@ def test_the_statement_that_deletes_an_unread_row_is_marked():
     text = " ".join(verdict("outbox", edited("outbox", "", f"{READ_AND_SUBMIT_ALL}\n{EMPTY}")).split())
     assert "SELECT finds 1 row" in text
     assert "DELETE row 1; row 2 <-- row 1 has only just arrived" in text
+
+
+@pytest.mark.slow
+def test_the_status_line_is_cleared_when_a_late_round_fails(monkeypatch):
+    events = []
+    monkeypatch.setattr(kernel._StatusLine, "show", lambda _line, text: events.append(text))
+    monkeypatch.setattr(kernel._StatusLine, "clear", lambda _line: events.append("cleared"))
+    assert "✗" in verdict("outbox", load_sample_solutions("outbox")["Use the order as the key"])
+    assert events[-2].startswith("Round 3")
+    assert events[-1] == "cleared"
