@@ -22,7 +22,7 @@ def test_a_lessons_text_can_be_read_while_its_code_runs_for_the_first_time(page,
     may_run = Event()
     monkeypatch.setattr("webui.app.read_cached_outputs", lambda _: None)
     monkeypatch.setattr("webui.app.run_lesson", lambda name: may_run.wait() and run_lesson(name))
-    monkeypatch.setattr("webui.serving.background.MAX_WAIT_SECONDS", 500)
+    monkeypatch.setattr("webui.serving.background.MAX_PREVIEW_SECONDS", 500)
     with served() as address:
         try:
             first = page.goto(f"{address}/lessons/life_of_a_job#at-check", wait_until="commit").text()
@@ -30,7 +30,9 @@ def test_a_lessons_text_can_be_read_while_its_code_runs_for_the_first_time(page,
             may_run.set()
         assert "running for the first time" in first
         assert "The life of a job" in first
+        assert "The worker reports" not in first  # that section follows the first guess
         expect(page.locator("[data-question]").first).to_be_attached()
+        expect(page.get_by_role("heading", name="The worker reports", include_hidden=True)).to_be_attached()
         expect(page.locator("#running")).to_have_count(0)
 
 

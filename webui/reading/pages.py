@@ -1,12 +1,13 @@
 """The routes for the lessons, the playground, and the exercises' tasks.
 
 A lesson's page shows the lesson's notebook with its outputs, and guesses that can be clicked. The first request
-runs the notebook in the background (`outputs.py`); until it has ended, the page has only the text, and reloads
-itself. An `Idea` is a lesson's entry in the course.
+runs the notebook in the background (`outputs.py`); until it has ended, the page has only the text up to the
+first guess, and reloads itself. An `Idea` is a lesson's entry in the course.
 """
 
 import json
 from dataclasses import dataclass
+from itertools import takewhile
 from pathlib import Path
 
 from flask import Blueprint, Response, abort, current_app, make_response, render_template, url_for
@@ -84,6 +85,8 @@ def lesson(name: str) -> Response:
 
     cells = json.loads((NOTEBOOKS / f"{idea.notebook}.ipynb").read_text(encoding="utf-8"))["cells"]
     title_cell, *body = mark_glossary_terms(cells, idea.lesson, format_glossary_link)
+    if run.is_running:  # the text below a guess gives its answer away
+        body = list(takewhile(lambda cell: "lesson.predict(" not in "".join(cell["source"]), body))
     # A lesson's first cell has its title, then a paragraph of facts about it, then its opening.
     title, below_title = split_title(strip_jupyter_only_text("".join(title_cell["source"])))
     facts, _, opening = below_title.strip().partition("\n\n")
@@ -118,7 +121,7 @@ def _start_or_get_lesson_run(name: str) -> LessonRun:
     `create_app` sets up the `BackgroundCache` that runs the lessons.
     """
     try:
-        finished = current_app.extensions["lesson_outputs"].find_or_compute(name, waits_at_first=False)
+        finished = current_app.extensions["lesson_outputs"].find_or_compute(name, has_preview=True)
     except LessonFailedError as error:
         return LessonRun({}, failure=str(error))
     return LessonRun(finished[0]) if finished else LessonRun({}, is_running=True)

@@ -24,6 +24,7 @@ V = TypeVar("V")
 MAX_UNFINISHED_RESULTS = 60
 MAX_CACHED_RESULTS = 300
 MAX_WAIT_SECONDS = 5.0
+MAX_PREVIEW_SECONDS = 25.0
 IN_BROWSER = sys.platform == "emscripten"
 """Whether this Python has no threads and no processes. A result is then computed while its request waits."""
 
@@ -65,20 +66,23 @@ class BackgroundCache(Generic[K, V]):
         self._lock = Lock()  # guards `_cache`; never held while a result is computed
         self._processors = BoundedSemaphore(at_once or max(1, (os.cpu_count() or 1) - 1))
 
-    def find_or_compute(self, *keys: K, waits_at_first: bool = True) -> list[V] | None:
+    def find_or_compute(self, *keys: K, has_preview: bool = False) -> list[V] | None:
         """Return the keys' results, and compute any that are missing.
 
         Return None if they aren't ready within a few seconds, or if too many results are waiting to be
-        computed. Without `waits_at_first`, the call that starts a computation doesn't wait for it.
+        computed. `has_preview` says that the page is worth reading without the results. The call that starts
+        their computation then doesn't wait, and later calls wait longer, since a reload disturbs the reader.
         """
         futures: dict[K, Future[V]] = {}
         with self._lock:
-            waits = waits_at_first or all(key in self._cache for key in keys)
+            seconds = MAX_WAIT_SECONDS
+            if has_preview:
+                seconds = MAX_PREVIEW_SECONDS if all(key in self._cache for key in keys) else 0
             for key in keys:
                 if future := self._get_or_start_future(key):
                     futures[key] = future
         is_overloaded = any(key not in futures for key in keys)
-        if is_overloaded or not self._wait_for_futures(futures, MAX_WAIT_SECONDS if waits else 0):
+        if is_overloaded or not self._wait_for_futures(futures, seconds):
             return None
         for key, future in futures.items():
             if future.exception():  # this request gets the error, and the next one tries again
