@@ -86,12 +86,12 @@ def test_a_check_counts_in_a_terminal_and_erases_the_line(tmp_path):
 
     *_, last_count, blanks, rest = shown.decode().split("\r")
     total = len(load(next(EXERCISES.glob("*_newest_wins"))).checks)
-    assert last_count == f"Checking your code: {total} of {total}"
-    assert (blanks, rest) == (" " * len(last_count), "")
+    assert last_count == f"Running the checks ({total} of {total})"
+    assert (blanks, rest) == (" " * len(f"{last_count}^C"), "")
 
 
 @pytest.mark.slow
 def test_a_check_writes_no_progress_into_a_pipe(tmp_path):
     done = check_the_starter(tmp_path, subprocess.PIPE)
     assert done.stderr == b""
-    assert b"Checking your code" not in done.stdout
+    assert b"Running the checks" not in done.stdout

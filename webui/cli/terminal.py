@@ -64,7 +64,8 @@ def status_line() -> Iterator[Callable[[str], None]]:
     def replace_line(text: str) -> None:
         nonlocal shown
         if sys.stderr is not None and sys.stderr.isatty():
-            click.echo(f"\r{' ' * len(shown)}\r{text}", nl=False, err=True)
+            blanks = " " * len(f"{shown}^C")  # a terminal echoes Ctrl-C behind the line
+            click.echo(f"\r{blanks}\r{text}", nl=False, err=True)
             shown = text
 
     try:

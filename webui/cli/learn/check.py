@@ -146,9 +146,9 @@ def check_answer_and_save_progress(
 
         def count(check: CheckResult) -> None:
             ended.add(check.name)
-            show_status(f"Checking your code: {len(ended)} of {len(exercise.checks)}")
+            show_status(f"Running the checks ({len(ended)} of {len(exercise.checks)})")
 
-        show_status("Checking your code")
+        show_status("Running the checks")
         checked = check_answer(exercise, answer, text, shows_task=shows_task, in_cell=in_cell, on_check=count)
     for warning in checked.warnings:
         warn(warning)
