@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
 import django
-from celery import current_app, signals
+from celery import signals
 from celery.contrib.testing.worker import start_worker
 from django.conf import settings
 from django.core import mail
@@ -66,13 +66,14 @@ class SlowMail(EmailBackend):  # type: ignore[misc]
     """An email backend that sends slowly, and can be down at first."""
 
     failures_left = 0
+    is_customer_waiting = True
 
     def send_messages(self, messages: Any) -> int:
         """Send the messages slowly, or raise `ConnectionRefusedError` while the server is set to be down."""
         if SlowMail.failures_left:
             SlowMail.failures_left -= 1
             raise ConnectionRefusedError("the mail server is down")
-        if current_app.current_worker_task is None:  # the customer waits for the view, and not for a worker
+        if SlowMail.is_customer_waiting:  # afterward, the time would show nowhere, and only delay the lesson
             time.sleep(MAIL_SECONDS)
         record_step("run", f"sends the email, in {MAIL_SECONDS} s")
         return int(super().send_messages(messages))
@@ -152,6 +153,7 @@ def place_order(worker: str, mail_failures: int, until_exit: ExitStack) -> dict[
         until_exit.enter_context(start_worker(app, perform_ping_check=False))
 
     seconds = time_order_request(view, tasks)
+    SlowMail.is_customer_waiting = False
     tasks.worker_may_start.set()
     if worker != "off" and not tasks.wait_for_all():
         STEPS.append(ShopStep("worker", "wait", f"hasn't finished after {MAX_WAIT_SECONDS} s"))
