@@ -90,6 +90,20 @@ def test_a_pass_counts_only_if_the_checks_that_it_needs_have_passed():
     assert grade(fails, passes) == ([Verdict.FAIL, Verdict.SKIPPED], ["second"])
 
 
+def test_a_failure_that_the_second_process_has_caused_does_not_count():
+    children_before = set(psutil.Process().children())
+
+    def needs_to_be_alone(case):
+        if len(set(psutil.Process().children()) - children_before) > 1:
+            fails(case)
+
+    def stays_in_the_second_process(case):
+        while current_thread() is not main_thread():
+            case.begin_again()
+
+    assert grade(needs_to_be_alone, stays_in_the_second_process) == ([Verdict.PASS] * 2, ["second", "first"])
+
+
 def test_a_check_that_prints_runs_again_where_its_output_is_shown():
     assert grade(passes, lambda case: call(case, "speak")) == ([Verdict.PASS] * 2, ["second", "first"])
 

@@ -9,8 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from exercises.grader.judging.answer_session import AnswerSession
-from exercises.grader.judging.check import Check
-from exercises.grader.judging.check_loop import CheckLoop, TimedResult, run_alone
+from exercises.grader.judging.check_loop import CheckLoop, TimedResult, run_early
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.judging.second_process import SecondProcess
 
@@ -42,7 +41,7 @@ def run_checks_with_lookahead(
 
         while waiting and check.task < focus and early_seconds < HEAD_START_SECONDS + session.used_seconds:
             later_check = waiting.popleft()
-            ahead = second.take_pass(later_check) or _run_early(session, later_check)
+            ahead = second.take_pass(later_check) or run_early(session, later_check)
             early[ahead.result.name] = ahead
             early_seconds += ahead.seconds
             if ahead.result.verdict is not Verdict.PASS:
@@ -56,10 +55,3 @@ def run_checks_with_lookahead(
             yield known.result
         else:
             yield loop.run(check)
-
-
-def _run_early(session: AnswerSession, check: Check) -> TimedResult:
-    with session.exclude_from_time_limit():
-        used_before = session.used_seconds
-        result = run_alone(session, check)
-        return TimedResult(result, session.used_seconds - used_before)

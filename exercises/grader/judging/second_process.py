@@ -1,18 +1,19 @@
 """Shortens the wait for a finished answer, by running its checks from the last one back, in a second process.
 
-Only a pass without any output is taken from there. The first process runs every other check itself, so each
-failure and each report is the same as without this.
+While both processes run, only passes count, because two copies of an answer can disturb each other through a
+file. After a failure, the second process ends, and the first runs that check again.
 """
 
 import math
 import time
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import ExitStack
+from threading import Thread
 
 from exercises.grader import IN_BROWSER
 from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.check import Check
-from exercises.grader.judging.check_loop import TimedResult, run_alone
+from exercises.grader.judging.check_loop import TimedResult, run_alone, run_early
 from exercises.grader.judging.records import CheckResult, Verdict
 from exercises.grader.process.answer_process import AnswerProcess
 from exercises.grader.process.interpreter import count_usable_processors
@@ -33,15 +34,22 @@ class SecondProcess(ExitStack):
         self._start_at = time.monotonic() + START_AFTER_SECONDS if is_possible else math.inf
 
     def take_pass(self, check: Check) -> TimedResult | None:
-        """Return the check's pass, after waiting if it's running. Return None if the caller has to run it."""
+        """Return the check's pass in either process. Return None if the caller has to run the check."""
         self._unreached.pop(check.name, None)
         if not self._runs and time.monotonic() >= self._start_at:
             self._start()
         run = self._runs.get(check.name)
-        if run is None or run.cancel() or run.result() is None:
+        if run is not None and not run.cancel() and run.result() is not None:
+            self._first.begin_output()  # or the previous check's output would count as this one's
+            return run.result()
+        if all(other.done() for other in self._runs.values()):
             return None
-        self._first.begin_output()  # or the previous check's output would count as this one's
-        return run.result()
+
+        own = run_early(self._first, check)
+        if own.result.verdict is Verdict.PASS:
+            return own
+        self.close()
+        return None
 
     def note_result(self, result: CheckResult) -> None:
         """Don't start once the first process has found that the answer isn't finished."""
@@ -51,10 +59,22 @@ class SecondProcess(ExitStack):
     def _start(self) -> None:
         first = self._first
         session = AnswerSession(first.exercise, first.answer, self.enter_context(open_host()), first.seed)
-        thread = self.enter_context(ThreadPoolExecutor(1))
+        checks = list(reversed(self._unreached.values()))
+        self._runs = {check.name: Future() for check in checks}
+        # Not an executor: at exit, Python would wait for all its work before a board notices that it stops.
+        thread = Thread(target=self._run_checks, args=(session, checks))
+        thread.start()
+        self.callback(thread.join)
         self.callback(_stop, session)
-        for name, check in reversed(self._unreached.items()):
-            self._runs[name] = thread.submit(_run_or_stop, session, check)
+
+    def _run_checks(self, session: AnswerSession, checks: list[Check]) -> None:
+        for check in checks:
+            run = self._runs[check.name]
+            if run.set_running_or_notify_cancel():
+                try:
+                    run.set_result(_run_or_stop(session, check))
+                except Exception as error:  # `take_pass` raises it
+                    run.set_exception(error)
 
 
 def _can_share_checks(session: AnswerSession) -> bool:
@@ -73,6 +93,7 @@ def _run_or_stop(session: AnswerSession, check: Check) -> TimedResult | None:
     if result.verdict is not Verdict.PASS:
         _stop(session)
         return None
+    # A page shows what the first process has printed.
     return None if session.printed() else TimedResult(result, session.used_seconds - used_before)
 
 
