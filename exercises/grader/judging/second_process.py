@@ -14,8 +14,8 @@ from exercises.grader.judging.answer_session import AnswerSession
 from exercises.grader.judging.check import Check
 from exercises.grader.judging.check_loop import TimedResult, run_alone, run_early
 from exercises.grader.judging.records import CheckResult, Verdict
-from exercises.grader.process import browser_answer
 from exercises.grader.process.answer_process import AnswerProcess
+from exercises.grader.process.browser_answer import can_start_processes
 from exercises.grader.process.interpreter import count_usable_processors
 from exercises.grader.process.workspace import open_host
 
@@ -82,9 +82,9 @@ def _can_share_checks(session: AnswerSession) -> bool:
     # These checks share a database or their findings, and a teacher's may share anything.
     has_shared_state = exercise.server or exercise.kind == "tests" or exercise.is_teacher_made
     # The race finder remembers for the rest of a process that a learner's own module has run.
-    if browser_answer.IN_BROWSER or has_shared_state or session.answer.helpers:
+    if has_shared_state or session.answer.helpers:
         return False
-    return count_usable_processors() > 1
+    return can_start_processes() and count_usable_processors() > 1
 
 
 def _run_or_stop(session: AnswerSession, check: Check) -> TimedResult | None:

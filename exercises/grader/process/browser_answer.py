@@ -81,6 +81,11 @@ class BrowserPage:
 PAGE = BrowserPage()
 
 
+def can_start_processes() -> bool:
+    """Return whether `start_answer` gives an answer its own process."""
+    return not IN_BROWSER
+
+
 def start_answer(closed_folder: Path, limits: Limits, working_folder: Path) -> "AnswerProcess | BrowserAnswer":
     """Start an `AnswerProcess` for a learner's code, or a `BrowserAnswer` in a browser."""
     if IN_BROWSER:
