@@ -19,7 +19,7 @@ from exercises.grader.process.browser_answer import can_start_processes
 from exercises.grader.process.interpreter import count_usable_processors
 from exercises.grader.process.workspace import open_host
 
-START_AFTER_SECONDS = 0.3  # most failures show sooner
+START_AFTER_SECONDS = 0.3  # so that an answer that fails immediately needs no second process
 
 
 class SecondProcess(ExitStack):
