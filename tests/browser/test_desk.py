@@ -219,6 +219,12 @@ def test_the_divider_resizes_the_columns_and_the_next_page_keeps_them(tab):
 def test_after_a_reload_the_replay_shows_its_selected_call(tab):
     run(tab, after_task(2).replace("ready[0]", "min(ready, key=lambda job: job.id)"))
     tab.locator("#script [aria-current]").wait_for()
-    tab.reload()
+    held = []
+    tab.route("**/editor/board.js*", lambda route: held.append(route))
+    tab.reload(wait_until="domcontentloaded")
     expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9, timeout=PATIENCE * 1000)
+
+    held[0].continue_()  # an editor that opens after the verdict reorders the cards
+    tab.locator("#result ~ #task").wait_for()
+    expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9)
     expect(tab.locator("#call-0")).not_to_be_in_viewport()

@@ -11,7 +11,6 @@ from playwright.sync_api import Page, expect
 
 from jobqueue import JobQueue, RetryPolicy, StoreError, SystemClock, WeightedBands
 from tests.browser.conftest import check_access
-from tests.patience import until
 from webui import create_app
 from webui.live.access import MAX_FORM_BYTES
 from webui.live.job_details import MAX_SHOWN_PAYLOAD_CHARS
@@ -515,6 +514,17 @@ def test_a_bulk_action_right_after_typing_uses_the_typed_filter(page, live):
     expect(page.locator("#selection")).to_have_text("Filter: tenant bo; 3 match.")
 
 
+def test_a_refresh_leaves_the_history_alone(page, live):
+    """Replacing its entry would cancel a Back that the operator has just pressed."""
+    page.add_init_script("""addEventListener("DOMContentLoaded", () => {
+      navigation.addEventListener("currententrychange", () => (window.hasChangedEntry = true));
+    })""")
+    page.goto(f"{live.url}/jobs/J1")
+    live.store.redrive("J1", actor="bo", note="seen by the page", unchanged=True)
+    expect(page.locator("#live")).to_contain_text("seen by the page")
+    assert not page.evaluate("window.hasChangedEntry")
+
+
 @pytest.mark.parametrize("way", ["back", "forward", "reload"])
 def test_a_draft_never_returns_beside_a_newer_version(page, live, way):
     if way == "forward":
@@ -524,8 +534,6 @@ def test_a_draft_never_returns_beside_a_newer_version(page, live, way):
     if way == "back":
         page.goto(f"{live.url}/dead")
     elif way == "forward":
-        # At its first refresh, htmx replaces the history's entry, which would cancel a pending Back.
-        until(lambda: page.evaluate("history.state?.htmx"))
         page.go_back()
     live.store.redrive("J1", actor="bo", note="corrected", payload="right")
     live.store.fail("J1", live.store.poll("w", 60_000, types=["report"]).token, "busy", permanent=True)
