@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import shutil
 from contextlib import closing, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -15,6 +16,7 @@ import pytest
 from flask import template_rendered
 
 import webui
+from tests.patience import PATIENCE
 from webui import create_app
 from webui.serving.server import listen, serve_in_background
 
@@ -27,7 +29,6 @@ NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chro
 CHROMIUM = next(filter(None, map(shutil.which, [os.environ.get("JOBKIT_CHROMIUM", ""), *NAMES])), None)
 MISSING = "no Chromium on this machine: install the package chromium to run the browser tests"
 HERE = Path(__file__).parent
-LONGEST_MILLIS = 30_000  # to wait for what a board does in a tenth of a second, if nothing else runs
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -52,6 +53,22 @@ def browser_type_launch_args() -> dict[str, Any]:
     quiet = ["first-run", "background-networking", "component-update", "sync"]
     flags = ["--disable-gpu", "--disable-quic", "--no-first-run"]
     return {"executable_path": CHROMIUM, "args": flags + [f"--disable-{name}" for name in quiet[1:]]}
+
+
+@pytest.fixture(scope="session")
+def browser(browser: Browser) -> Browser:
+    """Return the plugin's browser, with `PATIENCE` for all pages: on a busy machine, 30 s is too little."""
+    from playwright.sync_api import expect  # noqa: PLC0415 - not everybody who collects tests has it
+
+    def open_patiently(open_one, **options):
+        opened = open_one(**options)
+        opened.set_default_timeout(PATIENCE * 1000)
+        return opened
+
+    expect.set_options(timeout=PATIENCE * 1000)
+    browser.new_context = partial(open_patiently, browser.new_context)
+    browser.new_page = partial(open_patiently, browser.new_page)
+    return browser
 
 
 def visit(page: Page, url: str) -> None:
@@ -155,11 +172,7 @@ def complaints() -> list[str]:
 @pytest.fixture(scope="session")
 def profile(browser: Browser, browser_context_args: dict[str, Any]) -> Iterator[BrowserContext]:
     """Return the profile that tests share, with its one page: new ones cost more than a whole test."""
-    from playwright.sync_api import expect  # noqa: PLC0415 - not everybody who collects tests has it
-
-    expect.set_options(timeout=LONGEST_MILLIS)
     with browser.new_context(**browser_context_args) as profile:
-        profile.set_default_timeout(LONGEST_MILLIS)
         profile.new_page()
         yield profile
 
@@ -183,9 +196,7 @@ def context(profile: BrowserContext) -> Iterator[BrowserContext]:
 @pytest.fixture
 def page(context: BrowserContext) -> Page:
     """Return the shared page, as if it was new."""
-    page = context.pages[0]
-    page.set_default_timeout(LONGEST_MILLIS)
-    return page
+    return context.pages[0]
 
 
 @pytest.fixture(autouse=True)
@@ -225,6 +236,4 @@ def pages_reached(request: pytest.FixtureRequest) -> Iterator[None]:
 @pytest.fixture
 def plain(new_context: Callable[..., BrowserContext]) -> Page:
     """Return a page whose browser runs no scripts."""
-    page = new_context(java_script_enabled=False).new_page()
-    page.set_default_timeout(LONGEST_MILLIS)
-    return page
+    return new_context(java_script_enabled=False).new_page()

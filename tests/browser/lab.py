@@ -154,7 +154,6 @@ class Lab:
 def lab(browser, jupyter, tmp_path):
     # Not the shared page, which must log no errors: here, frames lose their kernels.
     with browser.new_page(viewport={"width": 1366, "height": 1100}) as page:
-        page.set_default_timeout(60_000)
         lab = Lab(page, jupyter, f"{tmp_path.name}.ipynb")
         yield lab
         lab.end_kernels()

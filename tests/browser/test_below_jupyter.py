@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 from tests.browser.conftest import served
 from tests.exercises.own_queue_stages import after_task
 from tests.jupyter_servers import TOKEN, running_jupyter
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from webui.jupyter.copies import copy_lessons
 
 pytestmark = pytest.mark.slow
@@ -18,7 +18,6 @@ pytestmark = pytest.mark.slow
 def tab(browser):
     """A page whose refused requests are no complaints."""
     with browser.new_context() as context:
-        context.set_default_timeout(PATIENCE * 1000)
         yield context.new_page()
 
 

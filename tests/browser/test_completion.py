@@ -7,7 +7,6 @@ from exercises.grader.judging.catalogue import find
 from tests.browser.conftest import ALL_LOOKS, check_access
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import SOLUTION, STARTER
-from tests.patience import PATIENCE
 from tests.worker.boards import own_data
 from webui.serving.running_boards import with_key
 from webui.workbench.given_types import build_editor_declarations
@@ -104,7 +103,6 @@ def tab(new_context, tmp_path, monkeypatch):
     for name, folder in own_data(tmp_path).items():
         monkeypatch.setenv(name, folder)
     page = new_context(viewport={"width": 1366, "height": 650}).new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     errors = []
     page.context.on("weberror", lambda error: errors.append(error.error))
     with own_board(tmp_path) as board:

@@ -11,7 +11,7 @@ from exercises.course import IDEAS, PATHS, WHOLE_COURSE
 from exercises.course.progress.progress_file import Progress
 from tests.browser.conftest import is_uncovered
 from tests.browser.lab import exposed_jupyterlab, lab_in_a_terminal, wait_for_kernel  # noqa: F401 - a fixture
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from webui.jupyter.copies import NOTEBOOKS
 
 pytestmark = [
@@ -178,7 +178,6 @@ def learner(browser, tmp_path, monkeypatch):
         lab_in_a_terminal(tmp_path) as (lines, _),
         browser.new_context(viewport={"width": 1366, "height": 650}, reduced_motion="reduce") as context,
     ):
-        context.set_default_timeout(PATIENCE * 1000)
         link = next(line.split()[-1] for line in lines if "token=" in line)
         learner = Learner(context.new_page(), tmp_path, link)
         yield learner

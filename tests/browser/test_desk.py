@@ -36,7 +36,6 @@ def tab(new_context, tmp_path, monkeypatch):
     answer.parent.mkdir()
     answer.write_text(after_task(1), encoding="utf-8")
     with own_board(tmp_path) as board, new_context(viewport={"width": 1366, "height": 650}).new_page() as page:
-        page.set_default_timeout(PATIENCE * 1000)
         page.goto(with_key(f"{board}build?task=2"))
         expect(page.locator("#verdict")).to_contain_text("Task 2: to do")
         page.locator(".cm-content").wait_for()
@@ -220,9 +219,9 @@ def test_after_a_reload_the_replay_shows_its_selected_call(tab):
     run(tab, after_task(2).replace("ready[0]", "min(ready, key=lambda job: job.id)"))
     tab.locator("#script [aria-current]").wait_for()
     held = []
-    tab.route("**/editor/board.js*", lambda route: held.append(route))
+    tab.route("**/editor/board.js*", lambda route: held.append(route))  # noqa: PLW0108 - it takes no builtin
     tab.reload(wait_until="domcontentloaded")
-    expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9, timeout=PATIENCE * 1000)
+    expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9)
 
     held[0].continue_()  # an editor that opens after the verdict reorders the cards
     tab.locator("#result ~ #task").wait_for()

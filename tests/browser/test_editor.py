@@ -13,7 +13,7 @@ from tests.browser.lab import (
 )
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import STARTER, after_task
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from tests.worker.boards import own_data
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.proxy import build_jupyter_lesson_url
@@ -50,7 +50,6 @@ def board(tmp_path):
 @pytest.fixture
 def tab(new_context):
     page = new_context(viewport=LAPTOP).new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     errors = []
     page.context.on("weberror", lambda error: errors.append(error.error))
     yield page
@@ -425,7 +424,7 @@ def check_that_a_link_reaches_its_cell(context):
     with context.new_page() as page:
         page.goto(f"{build_jupyter_lesson_url('05_dead_letters')}#cell-id=puzzle-intro")
         goal = page.locator(".jp-Cell.jp-mod-active", has_text="Puzzle: retry")
-        expect(goal).to_be_in_viewport(timeout=PATIENCE * 1000)
+        expect(goal).to_be_in_viewport()
 
 
 @pytest.mark.weekly
@@ -444,7 +443,6 @@ def test_with_plain_jupyterlab_the_path_uses_two_tabs_and_keeps_unsaved_text(tab
         with tab.context.expect_page() as opened:
             tab.get_by_role("link", name="Run this in Jupyter").click()
         jupyter = opened.value
-        jupyter.set_default_timeout(PATIENCE * 1000)
         notebook = jupyter.locator(".jp-NotebookPanel:visible")
         for task in 1, 2:
             wait_for_kernel(jupyter, f"0{task}_")

@@ -13,7 +13,6 @@ from exercises.course import IDEAS
 from jobqueue import JobQueue, ManualClock, RetryPolicy, SystemClock, WeightedBands
 from tests.browser.conftest import list_loaded_fonts, list_page_templates
 from tests.exercises.own_queue_stages import after_task
-from tests.patience import PATIENCE
 from tests.webui.notebook_board import Notebook, Page
 from webui import create_app
 from webui.live.service import Service
@@ -142,7 +141,6 @@ def still_page(new_context):
     """A page on which no job is on its way, since that would cover a text for a moment."""
     page = new_context(reduced_motion="reduce").new_page()
     page.add_init_script("window.setInterval = () => 0")
-    page.set_default_timeout(PATIENCE * 1000)
     return page
 
 

@@ -76,7 +76,7 @@ def test_axe_finds_nothing(page: Page, site: str, name: str) -> None:
         if re.match("/(scenarios|missions)/", PAGES[name]):
             page.wait_for_selector("#stage.set")
         if "search=" in PAGES[name]:  # until it has found something, the page loads itself anew
-            page.get_by_text("The promise can be broken in").wait_for(timeout=150_000)
+            page.get_by_text("The promise can be broken in").wait_for()
         check_access(page, [(theme, width)])
 
 

@@ -57,11 +57,11 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
     page.on("request", lambda request: asked.append(request.url) if request.frame.parent_frame else None)
     page.on("pageerror", lambda error: wrong.append(str(error)))
     page.set_viewport_size({"width": 1600, "height": 900})
-    page.goto(f"{jupyter}lab?token={TOKEN}", timeout=60_000)
-    page.locator(".jp-LauncherCard", has_text="jobkit home").click(timeout=60_000)
+    page.goto(f"{jupyter}lab?token={TOKEN}")
+    page.locator(".jp-LauncherCard", has_text="jobkit home").click()
     board = page.frame_locator(".jp-ServerProxy iframe")
-    board.get_by_role("button", name="Freeze").first.click(timeout=60_000)
-    board.get_by_text("Now wake A").wait_for(timeout=60_000)
+    board.get_by_role("button", name="Freeze").first.click()
+    board.get_by_text("Now wake A").wait_for()
     board.get_by_role("button", name="More").click()
     board.get_by_role("link", name="Stories").click()
     board.locator("main a[href$='/zombie']").click()
@@ -75,7 +75,7 @@ def test_the_tile_opens_a_board_that_plays(page: Page, jupyter: str, complaints:
     board.locator("#tinkers").click()
     board.locator("[data-speed='20']").click()
     board.locator("#play").click()
-    expect(stage).to_have_attribute("data-at", re.compile(r"\d{5}"), timeout=20_000)
+    expect(stage).to_have_attribute("data-at", re.compile(r"\d{5}"))
     prefix = f"{jupyter}jobkit/"
     assert asked
     assert [url for url in asked if not url.startswith((prefix, urlsplit(prefix).path))] == []
@@ -106,7 +106,6 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
     notebook = {"type": "notebook", "content": content}
     access = {"Authorization": f"token {TOKEN}"}
     assert page.request.put(f"{jupyter}api/contents/keys.ipynb", headers=access, data=notebook).ok
-    page.set_default_timeout(60_000)
     page.goto(f"{jupyter}doc/tree/keys.ipynb?token={TOKEN}")
     page.get_by_text("(ipykernel) | Idle").wait_for()
     page.locator(".jp-Cell").first.click()
@@ -139,9 +138,9 @@ def test_shift_enter_goes_on_and_arrows_drag(page: Page, browser: Browser, jupyt
     for session in page.request.get(f"{jupyter}api/sessions", headers=access).json():
         page.request.delete(f"{jupyter}api/sessions/{session['id']}", headers=access)
     with browser.new_page() as later:  # not `page`, which must have no errors: ipywidgets logs the lost models
-        later.goto(f"{jupyter}doc/tree/keys.ipynb?token={TOKEN}", timeout=60_000)
+        later.goto(f"{jupyter}doc/tree/keys.ipynb?token={TOKEN}")
         dead = later.get_by_text("Error displaying widget").first
-        dead.wait_for(state="attached", timeout=60_000)
+        dead.wait_for(state="attached")
         expect(dead).to_be_hidden()
         expect(later.locator(".jobkit-still:visible")).to_contain_text(["What does B get?", "Drawn: 4"])
 
@@ -199,7 +198,6 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
             running_lab(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path) as links,
             browser.new_page(viewport={"width": 1366, "height": 768}) as page,
         ):
-            page.set_default_timeout(120_000)
             choose_plain_jupyterlab(page.context)
             page.goto(links.lessons.replace("/lab?", "/lab/tree/lessons/00_start_here.ipynb?"))
             page.get_by_text("(ipykernel) | Idle").wait_for()
@@ -215,7 +213,7 @@ def test_jobkit_lab_is_calm_until_the_learner_changes_it_and_has_the_board(brows
 
             page.get_by_role("tab", name="jobkit home").click()
             board = page.frame_locator(".jp-ServerProxy iframe")
-            expect(board.get_by_role("link", name="Start the course").first).to_be_visible(timeout=60_000)
+            expect(board.get_by_role("link", name="Start the course").first).to_be_visible()
 
 
 @pytest.mark.weekly
@@ -235,7 +233,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
         if cells[cell_id].metadata.get("jupyter"):  # folded code has no number
             cell.locator(".jp-OutputArea-output:visible").first.wait_for()
         elif cells[cell_id].cell_type == "code":
-            expect(cell.locator(".jp-InputPrompt")).to_have_text(re.compile(r"\d"), timeout=120_000)
+            expect(cell.locator(".jp-InputPrompt")).to_have_text(re.compile(r"\d"))
         expect(cell.locator("[data-mime-type$='.stderr'], [data-mime-type$='.error']")).to_have_count(0)
         return cell
 
@@ -245,7 +243,6 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
         running_lab(f"http://127.0.0.1:{sock.getsockname()[1]}/", lessons, tmp_path) as links,
         browser.new_page(viewport={"width": 1366, "height": 768}) as page,
     ):
-        page.set_default_timeout(120_000)
         choose_plain_jupyterlab(page.context)
         page.goto(links.lessons.replace("/lab?", f"/lab/tree/lessons/{name}?"))
         page.get_by_role("heading", name="Zombies and fencing").click()
@@ -258,7 +255,7 @@ def test_a_learner_runs_a_lesson_guesses_solves_its_puzzle_and_finishes(browser,
             elif cell_id == "invoices-reveal":
                 expect(cell).to_contain_text("The answer is “2”. You guessed “1”.")
                 board = page.frame_locator(".jobkit-pinned iframe")
-                expect(board.get_by_text("The customer got 2 invoices.")).to_be_visible(timeout=60_000)
+                expect(board.get_by_text("The customer got 2 invoices.")).to_be_visible()
             elif cell_id == "puzzle":
                 expect(cell).to_contain_text("✗")
                 cell.locator(".cm-content").click()

@@ -423,7 +423,7 @@ def test_in_an_outage_a_page_marks_its_numbers_and_comes_back(page, live, compla
         monkeypatch.setattr(live.store, "stats", fail)
     else:
         page.route("**/live/jobs*", answers[fault])
-    expect(page.locator("#outage")).to_contain_text("these numbers are out of date", timeout=120_000)
+    expect(page.locator("#outage")).to_contain_text("these numbers are out of date")
     expect(page.locator("#row-J6")).to_be_visible()
     if fault == "store":
         check_live(page)
@@ -451,7 +451,7 @@ def test_an_outage_greys_the_numbers_but_not_the_alert(page, live, complaints, m
     monkeypatch.setattr(live.service.health, "describe_problems", lambda: ["the last sweep failed"])
     page.goto(f"{live.url}/")
     monkeypatch.setattr(live.store, "stats", fail)
-    expect(page.locator("#outage")).to_contain_text("these numbers are out of date", timeout=120_000)
+    expect(page.locator("#outage")).to_contain_text("these numbers are out of date")
     assert not page.get_by_text("The queue has a problem").evaluate(is_grey)
     assert page.locator(".tile.ok").evaluate(is_grey)
     complaints[:] = [text for text in complaints if not re.search("503|htmx", text)]

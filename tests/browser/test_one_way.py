@@ -8,7 +8,7 @@ import pytest
 from exercises.grader.judging.catalogue import find
 from tests.browser.conftest import served
 from tests.exercises import grown_queue_stages, own_queue_stages
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from tests.webui.exercise_tab import Page, right
 from tests.webui.own_queue_tab import KEYED, with_pay
 
@@ -77,7 +77,6 @@ def press_on(page, button=MAIN_BUTTON):
 def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context, tmp_path, monkeypatch):
     monkeypatch.setenv("JOBKIT_LESSONS", "/lab/tree/")  # as under `make lab`
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     with served({"WORK_FOLDER": str(tmp_path)}) as board:
         page.goto(f"{board}/")
         for place in WAY.split():
@@ -102,7 +101,6 @@ def test_the_main_button_leads_to_the_end_and_submit_is_written_once(new_context
 
 def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path):
     page = new_context(color_scheme="light").new_page()
-    page.set_default_timeout(PATIENCE * 1000)
 
     def filled():
         is_dark = "button => parseInt(getComputedStyle(button).backgroundColor.slice(4)) < 100"
@@ -124,7 +122,6 @@ def test_run_is_the_filled_button_until_there_is_a_way_on(new_context, tmp_path)
 def test_an_open_page_of_part_two_offers_a_new_copy_once_part_one_has_changed(new_context, tmp_path):
     part_one = Page(tmp_path, "your_own_queue")
     page = new_context().new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     with served({"WORK_FOLDER": str(tmp_path)}) as board:
         page.goto(f"{board}/build?exercise=your_queue_grows")
         page.wait_for_selector("body.editing #part-one-first")

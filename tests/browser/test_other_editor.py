@@ -4,7 +4,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.page_steps import own_board
-from tests.patience import PATIENCE
 from tests.worker.boards import own_data
 from webui.serving.running_boards import with_key
 
@@ -24,7 +23,7 @@ def test_the_page_names_the_backup_that_brings_the_code_back(page, tmp_path, mon
             page.keyboard.press("Control+Enter")
 
         answer.write_bytes(older)
-        expect(page.locator("#code-problem")).to_contain_text("choose Backup 1", timeout=PATIENCE * 1000)
+        expect(page.locator("#code-problem")).to_contain_text("choose Backup 1")
         page.locator("#go-back").click()
         page.get_by_role("button", name="Backup 1").click()
         expect(page.locator("#code-problem")).to_be_empty()

@@ -227,6 +227,6 @@ def test_a_lessons_board_pins_itself_follows_the_steps_and_gives_way(lab):
     lab.pinned.get_by_text("A is frozen").wait_for()
 
     cut_off_the_kernels_board(lab)
-    expect(lab.run(0).get_by_text("each step will show a still picture")).to_be_visible(timeout=30_000)
+    expect(lab.run(0).get_by_text("each step will show a still picture")).to_be_visible()
     expect(lab.page.locator(".jobkit-pinned")).to_have_count(0)
     expect(still).to_be_visible()

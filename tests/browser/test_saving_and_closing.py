@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from exercises.course import IDEAS
 from tests.browser.lab import choose_plain_jupyterlab, exposed_jupyterlab, running_lab, wait_for_kernel  # noqa: F401 - a fixture
 from tests.notebooks.conftest import prose
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from webui import create_app
 from webui.jupyter.copies import copy_lessons
 from webui.serving.server import listen, serve_in_background
@@ -100,7 +100,7 @@ class Learner:
         return self.page.locator("#jp-main-dock-panel .lm-TabBar-tab", has_text=file_name(name))
 
     def wait_until_saved(self):
-        expect(self.page.locator(".lm-TabBar-tab.jp-mod-dirty")).to_have_count(0, timeout=PATIENCE * 1000)
+        expect(self.page.locator(".lm-TabBar-tab.jp-mod-dirty")).to_have_count(0)
 
     def wait_until_closed(self, name):
         self.tab(name).wait_for(state="detached")

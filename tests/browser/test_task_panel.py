@@ -6,7 +6,6 @@ from playwright.sync_api import expect
 from tests.browser.conftest import ALL_LOOKS, check_access
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
-from tests.patience import PATIENCE
 from tests.worker.boards import own_data
 from webui.serving.running_boards import with_key
 
@@ -31,7 +30,6 @@ def board(tmp_path, monkeypatch):
 @pytest.fixture(params=[HALF_A_SCREEN, PHONE], ids=["half a screen", "phone"])
 def tab(request, new_context, board):
     page = new_context(**request.param).new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     page.goto(with_key(f"{board}build?task=1"))
     page.locator(".cm-content").wait_for()
     yield page

@@ -9,7 +9,7 @@ from tests.browser.conftest import ALL_LOOKS, check_access, served
 from tests.browser.lab import running_lab
 from tests.browser.page_steps import own_board
 from tests.exercises.own_queue_stages import after_task
-from tests.patience import PATIENCE, until
+from tests.patience import until
 from webui.jupyter.copies import copy_lessons
 from webui.jupyter.course_bar import render_course_bar
 from webui.jupyter.exercise_notebooks import write_exercise_notebooks
@@ -87,7 +87,6 @@ def test_the_notebook_pins_the_page_and_a_run_of_the_cell_restarts_it(new_contex
     copy_lessons(lessons)
     write_exercise_notebooks(lessons)
     page = new_context(viewport={"width": 1366, "height": 768}).new_page()
-    page.set_default_timeout(PATIENCE * 1000)
     with running_lab(f"{own_site}/", lessons, tmp_path) as links:
         page.goto(
             links.lessons.replace("/lab?", "/doc/tree/lessons/exercise-notebooks/01_your_own_queue.ipynb?")
