@@ -147,15 +147,21 @@ def test_an_exercise_goes_from_start_to_solution(shell):
     assert find(answer.stem).text("solution.py") in shell.run("\n".join(rest))
 
 
-def test_the_readmes_build_serves_a_board_or_finds_it_and_pytest_checks_the_answer(shell):
-    _activate, build, check = printed(page("README.md"), "pytest answers").splitlines()
+def test_the_readmes_commands_start_check_and_hint_at_the_first_task(shell):
+    _activate, start, check, hint = printed(page("README.md"), "jobkit hint").splitlines()
+    assert "Task 1 of 8" in shell.run(start)
+    assert "Not implemented yet: submit" in shell.run(f"! {check}")
+    assert "Start with `submit`" in shell.run(hint)
+
+
+def test_build_serves_a_board_or_finds_it_and_pytest_checks_the_answer(shell):
     shell.start(f"jobkit build --port {shell.port}", "Ctrl-C stops it.")
     answer = shell.folder / "answers/your_own_queue.py"
     assert answer.read_text() == after_task(0)
 
     answer.write_text(after_task(3).replace(" or token != job.token", ""))
-    assert re.search(rf"http://127.0.0.1:{shell.port}/secret-\w+/build", shell.run(build))
-    said = shell.run(f"! {check}")
+    assert re.search(rf"http://127.0.0.1:{shell.port}/secret-\w+/build", shell.run("jobkit build"))
+    said = shell.run("! pytest answers -x")
     assert "1 failed" in said
     assert "<-- expected IllegalStateError" in said
 

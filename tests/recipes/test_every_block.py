@@ -11,7 +11,7 @@ COMMANDS, CELERY = "tests/recipes/test_commands.py", "tests/recipes/test_celery_
 README, APPLICATION = "tests/worker/test_handlers.py", "tests/worker/test_in_an_application.py"
 RUN_BY = {
     "README.md": dict.fromkeys(['@handler("greet")', '.submit("greet"', "python producer.py"], README)
-    | {"pytest answers": COMMANDS},
+    | {"jobkit hint": COMMANDS},
     "docs/before-you-ship.md": dict.fromkeys(
         ["# reports.py", "# app.py", "# api.py", "flask run", "curl -X POST"],
         "tests/recipes/test_slow_report.py",
