@@ -10,7 +10,9 @@ ESLINT := $(VENV)/eslint/node_modules
 # Elsewhere PYTHONPATH is a last resort, because with it a learner's queue.py in the clone replaces Python's.
 FIND_KIT := [ "$$(uname)" != Darwin ] && $(BIN)/python -P -c 'import jobqueue' 2>/dev/null || export PYTHONPATH="$$PWD$${PYTHONPATH:+:$$PYTHONPATH}";
 # Plugins are named: in a plugin that it finds by itself, pytest rewrites every module, once in each process.
-PYTEST := $(FIND_KIT) $(BIN)/python -m pytest --disable-plugin-autoload -p xdist -p timeout --need-tools
+# Each run gets a file with its tests' results and times, so that a rare failure's name isn't lost.
+PYTEST = $(FIND_KIT) $(BIN)/python -m pytest --disable-plugin-autoload -p xdist -p timeout --need-tools \
+  --junit-xml=.ci/results/$$(date +%Y%m%d-%H%M%S)-$@.xml
 # One more process than there are processors (tests/conftest.py); a file's tests stay together, they share what was graded once. Files come
 # in their own order: by the number of tests, those with few and long ones would come last, and one process alone be busy.
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
@@ -124,7 +126,7 @@ constraints: $(READY) ## choose new versions for constraints.txt
 	@mv constraints.new constraints.txt
 
 clean: ## remove the virtual environment and what tools left behind
-	rm -rf $(VENV) .pytest_cache .mypy_cache .ruff_cache .hypothesis .jobkit-cache .coverage
+	rm -rf $(VENV) .ci/results .pytest_cache .mypy_cache .ruff_cache .hypothesis .jobkit-cache .coverage
 
 # Celery and the others are large, and only the slow tests of `jobkit compare`, the crash test and the worker need them.
 $(OTHER_QUEUES): $(READY)

@@ -68,3 +68,9 @@ jobs:
         with:
           init-shell: none
       - run: bash .ci/run ${{ matrix.run }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: results-${{ matrix.run }}
+          path: .ci/results
+          include-hidden-files: true
