@@ -30,7 +30,7 @@ def rank(priority: int, run_at: int, number: int) -> Rank:
 
 @dataclass(frozen=True, slots=True)
 class StrictPriority:
-    """The default scheduler: highest priority, then earliest run_at, then submission order."""
+    """The default scheduler of a `JobQueue`: highest priority, then earliest run_at, then submission order."""
 
     aging_millis: None = None
 

@@ -175,7 +175,7 @@ class Story:
         notes: the workers' crashes and freezes. They aren't in `log`, because a queue can't see them.
         failure: the exception that the test raised, if any.
         differences: with `auto`, how the effects differ from those of a run without faults.
-        fixes: a suggested fix for each of those differences that has a known cause.
+        fixes: with `auto`, a suggested fix for each wrong effect that has a known cause.
         harm: a reason why this run is unsafe even if its effects are right, such as a task that used up
             its retries.
         titles: by worker, the heading of its column in a table, if that isn't the usual "worker A".

@@ -124,8 +124,8 @@ def _python() -> str:
     return _joined(
         "# Python API",
         "Import these names from `jobqueue`, unless the entry names another module.\n"
-        "Times and durations are integer milliseconds. Ids, tokens and names are strings.\n"
-        "The source has each argument's type annotation.",
+        "Times and durations are integer milliseconds. Job ids, tokens and names are strings.\n"
+        "To see the types of a function's arguments, call `help` on it.",
         table(("Topic", "Names"), contents),
         *parts,
     )
@@ -326,7 +326,7 @@ def _http() -> str:
         "A field that isn't required can be left out or null.\n"
         "Times are integer milliseconds, or ISO 8601 with an offset.",
         table(("Status", "Meaning"), list(STATUSES.items())),
-        f"Most routes can return the errors {', '.join(COMMON_ERRORS)}, so a route lists only its other errors.",
+        f"Most routes can return {', '.join(COMMON_ERRORS)}, so a route lists only its other errors.",
         *routes,
         "## Records",
         *(_record(name, schema) for name, schema in described["components"]["schemas"].items()),
