@@ -8,10 +8,9 @@ from tests.project.readme_blocks import ROOT
 from tests.recipes.blocks import blocks_in, page
 
 COMMANDS, CELERY = "tests/recipes/test_commands.py", "tests/recipes/test_celery_settings.py"
-README, APPLICATION = "tests/worker/test_handlers.py", "tests/worker/test_in_an_application.py"
+FIRST_JOB, APPLICATION = "tests/worker/test_handlers.py", "tests/worker/test_in_an_application.py"
 RUN_BY = {
-    "README.md": dict.fromkeys(['@handler("greet")', '.submit("greet"', "python producer.py"], README)
-    | {"jobkit hint": COMMANDS},
+    "README.md": {"jobkit hint": COMMANDS},
     "docs/before-you-ship.md": dict.fromkeys(
         ["# reports.py", "# app.py", "# api.py", "flask run", "curl -X POST"],
         "tests/recipes/test_slow_report.py",
@@ -33,13 +32,12 @@ RUN_BY = {
     "docs/running.md": dict.fromkeys(
         ["jobkit demo-load", "--token TOKEN", "jobkit token", "curl $U", "--workers 2", "--workers 1"], COMMANDS
     )
-    | dict.fromkeys(
-        ["# shop.py", "# tasks.py", "board --queue", "proxy_pass"], "tests/recipes/test_production_setup.py"
-    )
+    | dict.fromkeys(["# shop.py", "# tasks.py", "proxy_pass"], "tests/recipes/test_production_setup.py")
     | {"ExecStart": "tests/recipes/test_systemd_unit.py"},
     "docs/writing-jobs.md": dict.fromkeys(
         ["transaction.atomic", "Session.begin", "transaction_mode", "TransactionTestCase"], APPLICATION
-    ),
+    )
+    | dict.fromkeys(["# tasks.py", "# producer.py", "python producer.py", "# result.py"], FIRST_JOB),
 }
 """For each page: words from a block, and the file that takes the block from the page."""
 NOT_RUN = {
