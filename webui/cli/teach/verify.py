@@ -85,8 +85,7 @@ def verify_(context: click.Context, name: str | None, *, write: bool, quick: boo
     Correct solutions must pass. Each known mistake must be diagnosed, and must fail the checks that the
     exercise's verdicts.toml lists for it.
 
-    With --exercises and no NAME, only your own exercises are tested. For those, a report that is worded
-    differently from verdicts.toml gets a note, but doesn't fail.
+    NAME is an exercise, or `missions`. With --exercises and no NAME, only your own exercises are tested.
     """
     if quick and write:
         raise click.UsageError("--write needs the result of every check, so it can't be used with --quick.")
