@@ -237,14 +237,17 @@ def _prose(node: ast.ClassDef | ast.FunctionDef) -> str:
 
 # -- commands ----------------------------------------------------------------------------------------------
 
+LIKE_THE_WORKER = {"board", "demo-load"}
+"""The commands that only name the options which they share with `jobkit worker`."""
+
 
 def _commands() -> str:
     return _joined(
         "# Commands",
         table(("Group", "Commands"), [(title, _links(list(group), "jobkit-")) for title, group in CLI.items()]),
-        "Each command has `--help`. These options come before the command's name.\n"
+        "Each command's `--help` has examples. These options come before the command's name.\n"
         "Commands that work with exercises also accept `--exercises` after their name.",
-        _options(main),
+        table(("Option", "Meaning"), _option_rows(main)),
         *(_command(name, main.commands[name]) for name in sorted(main.commands)),
     )
 
@@ -252,8 +255,13 @@ def _commands() -> str:
 def _command(name: str, command: click.Command) -> str:
     arguments = [_argument(one) for one in command.params if isinstance(one, click.Argument)]
     usage = " ".join(["jobkit", name, "[OPTIONS]", *arguments])
-    parts = (_help(command.help), _options(command), _help(command.epilog))
+    parts = (_help(command.help), _options(name), _help(_without_examples(command.epilog or "")))
     return _joined(f"## jobkit {name}", f"    {usage}", *parts)
+
+
+def _without_examples(epilog: str) -> str:
+    """Return the note that follows a command's examples, if it has one."""
+    return epilog.partition("\n\n")[2]
 
 
 def _help(text: str | None) -> str:
@@ -262,8 +270,19 @@ def _help(text: str | None) -> str:
     return _joined(*(indent(one[2:], "    ") if one.startswith("\b\n") else one for one in paragraphs))
 
 
-def _options(command: click.Command) -> str:
-    """Return a table of the options. Click's own lines aren't used: they differ between its versions."""
+def _options(name: str) -> str:
+    """Return a table of a command's options, and a link for those that `jobkit worker` explains."""
+    rows = _option_rows(main.commands[name])
+    explained = _option_rows(main.commands["worker"]) if name in LIKE_THE_WORKER else []
+    shared = ", ".join(option for option, meaning in rows if (option, meaning) in explained)
+    return _joined(
+        table(("Option", "Meaning"), [row for row in rows if row not in explained]),
+        f"It also takes these options of [`jobkit worker`](#jobkit-worker): {shared}." if shared else "",
+    )
+
+
+def _option_rows(command: click.Command) -> list[tuple[str, ...]]:
+    """Return each option with its meaning. Click's own lines aren't used: they differ between its versions."""
     rows = []
     for one in command.params:
         is_explained_at_top = command is not main and one.name == "exercises"
@@ -276,7 +295,7 @@ def _options(command: click.Command) -> str:
                 least, most = one.type.min, one.type.max
                 words.append(f"At least {least}." if most is None else f"From {least} to {most:,}.")
             rows.append((f"`{', '.join(one.opts + one.secondary_opts)}{value}`", " ".join(filter(None, words))))
-    return table(("Option", "Meaning"), rows)
+    return rows
 
 
 def _value(one: click.Parameter) -> str:
