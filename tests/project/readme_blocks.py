@@ -51,11 +51,7 @@ def blocks() -> dict[str, str]:
         "lessons": _course(),
         "notebooks": _notebooks(),
         "exercises": _exercises(),
-        "paths": "".join(
-            f"- **{path.title}.** {path.for_whom} {len(path.ideas)} lessons, "
-            f"about {format_path_duration(path)}.\n"
-            for path in PATHS.values()
-        ),
+        "paths": _paths(),
         "stories": _other_queues(),
         "glossary": _glossary(),
     }
@@ -150,10 +146,23 @@ def _course() -> str:
         then = ", ".join([*names, task_words(tasks)] if tasks else names)
         if PAY_ONCE_FOLLOWS in idea.tasks:
             then += "; Pay once"
-        rows.append(
-            (get_part_title(idea), lesson, then, ", ".join(f"`{name}`" for name in path.practice(idea)))
-        )
+        practice = ", ".join(f"`{name}`" for name in path.practice(idea))
+        part = get_part_title(idea)
+        is_first_of_part = all(row[0] != part for row in rows)
+        rows.append((part if is_first_of_part else "", lesson, then, practice))
     return reference.table(("Part", "Lesson", "Then", "Optional practice"), rows) + "\n"
+
+
+def _paths() -> str:
+    """Return the course and its shortcuts, each under a heading that other pages can link to."""
+    sections = []
+    for name, path in PATHS.items():
+        title = "The whole course" if name == "all" else path.title
+        sections.append(
+            f"### {title}\n\n{path.for_whom} {len(path.ideas)} lessons, about {format_path_duration(path)}. "
+            f"Choose it with `jobkit progress --path {name}`.\n"
+        )
+    return "\n".join(sections)
 
 
 def _notebooks() -> str:
