@@ -49,7 +49,8 @@ def read_brightspace_uploads(listing: DownloadListing) -> Iterator[Upload]:
     is_format_known = valid_day_first != valid_month_first
 
     for path, match, own_path in hits:
-        feedback = f"{match.string[: match.end('at')]}/feedback.html"  # in the attempt's folder
+        # In the attempt's folder: the upload asks for the download's layout, according to the project cqc_cpcc.
+        feedback = f"{match.string[: match.end('at')]}/feedback.html"
         upload = Upload(
             path, match["name"], match["id"], own_path, assignment=match["assignment"], feedback_path=feedback
         )

@@ -79,8 +79,8 @@ def read_canvas_uploads(listing: DownloadListing) -> Iterator[Upload]:
     for path, match, own_path in hits:
         name = match["name"] or match["id"]
         number = int(match["number"] or 0)
-        # Canvas finds the student by the two numbers. It shows the report under the name of the student's own
-        # file, so the report is plain text.
+        # Canvas finds the student by the two numbers, in `infer_comment_context_from_filename`. It shows the
+        # report under the name of the student's own file, so the report is plain text.
         feedback = f"{match.string[: match.end('number')]}_feedback.txt" if number else ""
         yield Upload(
             path,
