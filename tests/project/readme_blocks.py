@@ -1,12 +1,9 @@
 """The parts of the manual that are made from the project itself: `make docs` writes them."""
 
 import re
-import sqlite3
 import textwrap
-from contextlib import closing
 from itertools import chain
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from exercises.course import (
     IDEAS,
@@ -19,7 +16,7 @@ from exercises.course import (
 )
 from exercises.course.pace import format_path_duration
 from exercises.grader.judging.catalogue import catalogue
-from jobqueue import ManualClock, RetryPolicy, StrictPriority, open_queue
+from jobqueue import RetryPolicy
 from jobqueue.lifecycle import Lifecycle
 from jobqueue.model import FINISHED
 from jobqueue.retry import RetryRule
@@ -46,7 +43,6 @@ def blocks() -> dict[str, str]:
     """Return each block's text by its name."""
     return {
         "states": _states(),
-        "schema": _schema(),
         "claim": _claim(),
         "lessons": _course(),
         "notebooks": _notebooks(),
@@ -86,29 +82,6 @@ def _states() -> str:
     return "\n".join(["```mermaid", "stateDiagram-v2", *arrows, *ends, "```"]) + "\n"
 
 
-def _schema() -> str:
-    """Return the tables and indexes of a new SQLite store."""
-    with TemporaryDirectory() as folder:
-        open_queue(
-            f"sqlite:///{folder}/new.db",
-            ManualClock(),
-            RetryPolicy(3, 1000, 60_000),
-            scheduler=StrictPriority(),
-        ).close()
-        with closing(sqlite3.connect(f"{folder}/new.db")) as file:
-            found = file.execute(
-                "SELECT type, name, sql FROM sqlite_master WHERE name NOT LIKE 'sqlite%'"
-            ).fetchall()
-            columns = "SELECT '`' || name || '`' FROM pragma_table_info(?) ORDER BY cid"
-            tables = [
-                (f"`{name}`", ", ".join(column for (column,) in file.execute(columns, [name])))
-                for kind, name, _ in sorted(found)
-                if kind == "table"
-            ]
-    indexes = "\n".join(sorted(sql for kind, _, sql in found if kind == "index"))
-    return f"{reference.table(('Table', 'Columns'), tables)}\n\n{_indented(indexes)}"
-
-
 def _claim() -> str:
     """Return PostgreSQL's claim for jobs of any type. Only its line breaks are made here."""
     columns = leased(Lifecycle(RetryRule(RetryPolicy(3, 1000, 60_000))), "A", 30_000).columns
@@ -128,10 +101,6 @@ def _claim() -> str:
         depth += part.endswith("(") - (part == ")")
     wrapped = (textwrap.fill(line, 110, subsequent_indent=" " * 12) for line in lines)
     return "```sql\n" + "\n".join(wrapped) + "\n```\n"
-
-
-def _indented(text: str) -> str:
-    return "".join(f"    {line}".rstrip() + "\n" for line in text.splitlines())
 
 
 def _course() -> str:
