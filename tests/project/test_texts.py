@@ -85,13 +85,12 @@ def _anchors(page: Path) -> set[str]:
 
 def test_the_readme_gives_the_size_of_the_course_and_its_shortcuts():
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    paths = re.findall(r"(?m)^- \*\*(.+)\.\*\* .* (\d+ lessons), (about [\d.]+ hours)\.$", MANUAL)
+    paths = re.findall(r"(?m)^### (.+)\n\n.* (\d+ lessons), (about [\d.]+ hours)\.", MANUAL)
     (_, lessons, hours), *shortcuts = paths
     assert lessons in readme
     assert f"The course takes {hours}." in readme
-    assert re.findall(r"(?m)^- \*\*(.+)\*\* .* (about [\d.]+ hours)\.$", readme) == [
-        (title, hours) for title, _, hours in shortcuts
-    ]
+    in_the_readme = re.findall(r"(?m)^- \[(.+)\].* (about [\d.]+ hours)\.$", readme)
+    assert in_the_readme == [(title, hours) for title, _, hours in shortcuts]
 
 
 def test_the_contents_list_every_page() -> None:
