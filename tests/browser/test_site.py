@@ -409,8 +409,9 @@ def test_a_save_outlives_the_write_of_a_tab_that_has_not_seen_it_but_not_a_later
     until(lambda: first.evaluate(HAS_ANSWERS, "newer,eight"))
 
 
-def test_a_releases_progress_in_a_browser_opens_whole(new_context, lite_top):
-    stored = (KEPT / "2553f9fd" / "site_progress.json").read_text(encoding="utf-8")
+@pytest.mark.parametrize("kept", sorted(KEPT.glob("*/site_progress.json")), ids=lambda path: path.parent.name)
+def test_a_releases_progress_in_a_browser_opens_whole(new_context, lite_top, kept):
+    stored = kept.read_text(encoding="utf-8")
     page = new_context().new_page()
     page.goto(f"{lite_top}/course.html")
     page.evaluate(STORE, ["progress", stored])

@@ -146,11 +146,12 @@ def test_a_record_that_a_release_stored_in_the_browser_opens_whole(tmp_path, kep
     tab.stored = dict(record)
 
     _, file = tab.edit("open")
-    page = record["pages"]["ex18"] if "pages" in record else record
+    has_old_names = record["version"] == 1
+    page = record["pages"]["ex18" if has_old_names else "your_own_queue"] if "pages" in record else record
     assert file["text"] == page["opened"]["text"]
     assert [earlier["name"] for earlier in file["earlier"]] == ["task-2", "task-1", "backup-1"]
     assert "Task 2 passes" in tab.settled(2)
-    assert file["notice"] == "Renamed ex18_your_own_queue.py to your_own_queue.py."
+    assert file["notice"] == ("Renamed ex18_your_own_queue.py to your_own_queue.py." if has_old_names else "")
     assert set(tab.stored["files"]) == {name.replace("ex18_", "") for name in record["files"]}
     assert tab.edit("save", text=after_task(3), base=file["version"])[1]["notice"] == ""
 

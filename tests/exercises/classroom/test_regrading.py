@@ -386,12 +386,18 @@ def test_results_that_cannot_be_read_are_left_alone(text):
     assert (RESULTS / "grades.json").read_text() == text
 
 
-def test_the_results_of_0_12_0_take_an_appeal_and_keep_their_files():
-    with tarfile.open(KEPT / "2553f9fd" / "class_results.tar.gz") as archive:
+def unpack_results(release):
+    """Write a release's download, gradebook and results into the current folder, and return their contents."""
+    with tarfile.open(KEPT / release / "class_results.tar.gz") as archive:
         stored = {file.name: archive.extractfile(file).read() for file in archive if file.isfile()}
     for name, content in stored.items():
         Path(name).parent.mkdir(parents=True, exist_ok=True)
         Path(name).write_bytes(content)
+    return stored
+
+
+def test_the_results_of_0_12_0_take_an_appeal_and_keep_their_files():
+    stored = unpack_results("2553f9fd")
     seed = json.loads(stored["results/grades.json"])["seed"]
     Path("appeal").mkdir()
     Path("appeal/your_own_queue.py").write_bytes(stored["week1/vennorla_101_9001_ex18_your_own_queue.py"])
@@ -402,3 +408,16 @@ def test_the_results_of_0_12_0_take_an_appeal_and_keep_their_files():
     assert read_gradebook() == ["10", "10", "10", ""]
     assert json.loads((RESULTS / "grades.json").read_bytes())["seed"] == seed
     assert set(stored.values()) <= {path.read_bytes() for path in Path().rglob("*") if path.is_file()}
+
+
+def test_the_results_of_0_13_0_take_an_appeal_and_keep_their_adjustments():
+    """The teacher has given Piet 7.5 points, and taken 2 from Zoe. Runa had handed in nothing."""
+    stored = unpack_results("93efbdfe")
+    Path("appeal").mkdir()
+    Path("appeal/your_own_queue.py").write_bytes(stored["week1/vennorla_101_9001_your_own_queue.py"])
+
+    options = ["--only", "your_own_queue", "--tasks", "1", "--gradebook", "export.csv", "--out", RESULTS]
+    said = jobkit("grade", "appeal", "--learner", "Runa Dorr", *options)
+    assert "moved aside" not in said.stderr
+    assert read_gradebook() == ["10", "7.5", "8", "10"]
+    assert (RESULTS / "adjustments.csv").read_bytes() == stored["results/adjustments.csv"]
