@@ -24,6 +24,7 @@ MIN_VERSION = 15  # of PostgreSQL, that the kit is tested with
 SERVER_USER = "postgres"  # the user that Debian's package makes; root starts the server as this one
 UNQUOTABLE = set(',$`"\\')  # characters that the option `unix_socket_directories` can't take
 CONNECT_SECONDS = 10
+PASSWORD_FILE = "jobkit-password"  # noqa: S105  in the data folder of a server with a TCP port
 
 
 class Installation(NamedTuple):
@@ -169,7 +170,9 @@ def read_server_url(folder: Path) -> str:
         _, _, _, port, sockets, host, *_ = (folder / "postmaster.pid").read_text().splitlines()
         if sockets:
             return f"postgresql://postgres@/postgres?host={quote(sockets)}&port={port}"
-        return f"postgresql://postgres@{host}:{port}/postgres"
+        file = folder / PASSWORD_FILE
+        user = f"postgres:{file.read_text(encoding='ascii')}" if file.exists() else "postgres"
+        return f"postgresql://{user}@{host}:{port}/postgres"
     return ""
 
 

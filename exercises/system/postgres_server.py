@@ -28,6 +28,7 @@ from exercises.system.installed_postgres import (
     is_root,
     list_installations,
 )
+from exercises.system.password_postgres import PasswordServer
 from exercises.system.process_groups import build_detached_popen_options
 from jobqueue.installation import install_command, module_command
 
@@ -156,7 +157,7 @@ def _build_bundled_server(folder: Path, data_version: str | None) -> Server:
     if is_root() and not can_hold_socket(folder):
         raise OSError("its path can't hold a private socket; choose a shorter, plainer path")
     server: Server = postgres_server.get_server(folder, cleanup_mode=None, start=False, postgres_version=chosen)
-    return server
+    return PasswordServer(server) if sys.platform == "win32" else server
 
 
 def start_temporary_server() -> Server:
