@@ -53,6 +53,7 @@ def expect_in_view(page, *selectors):
         expect(page.locator(selector).first).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.weekly
 def test_the_picture_the_task_and_the_cause_each_show_when_they_are_needed(tab):
     expect_in_view(tab, "#scene", "#press", "#editor")
     line_height = tab.locator(".cm-line", has_text="def poll").bounding_box()["height"]
@@ -187,6 +188,7 @@ def test_a_verdict_scrolls_no_narrow_page_while_the_learner_types(tab):
     assert tab.evaluate("scrollY") == position
 
 
+@pytest.mark.weekly
 @pytest.mark.parametrize("width", [1366, 1920])
 def test_the_keyboard_goes_through_the_result_the_task_and_the_editor(tab, width):
     tab.set_viewport_size({"width": width, "height": 650})

@@ -124,6 +124,7 @@ def problems_of(
     return wrong
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: str) -> None:
@@ -154,6 +155,7 @@ def test_two_saved_runs_with_long_names_can_be_read(page: Page, site: str) -> No
     )
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", MISSIONS)
 def test_a_mission_can_be_read_before_and_after_its_win(page: Page, site: str, name: str) -> None:
@@ -178,6 +180,7 @@ def test_a_zoomed_laptop_shows_a_missions_moves(page: Page, name: str) -> None:
         assert page.evaluate(PROBLEMS) == []
 
 
+@pytest.mark.weekly
 def test_on_a_phone_tinkers_buttons_cover_no_worker(page: Page) -> None:
     assert problems_of(page, "/scenarios/zombie?position=9", ["t"], [(390, 664)]) == {}
 
@@ -209,6 +212,7 @@ def test_the_check_notices_a_covered_and_a_clipped_text(page: Page, site: str) -
     assert any(problem.startswith("clipped: The queue rejects") for problem in found)
 
 
+@pytest.mark.weekly
 def test_reading_has_six_controls_and_tinker_remembers_being_open(page: Page, site: str) -> None:
     visit(page, f"{site}/scenarios/zombie?position=9")
     controls = page.locator("main :is(a, button, input, select, summary, [role=button]):visible")
@@ -296,6 +300,7 @@ def test_next_stays_under_the_pointer_when_the_question_is_left(page, site, name
     assert page.locator("#next").bounding_box()["y"] == pytest.approx(before, abs=2)
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_a_storys_question_with_its_options_and_each_caption_need_no_scrolling(page, name):
@@ -309,6 +314,7 @@ def test_a_storys_question_with_its_options_and_each_caption_need_no_scrolling(p
             page.keyboard.press(key)
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", ["zombie", "retry_storm"])
 @pytest.mark.parametrize(("width", "height"), [(844, 390), (683, 325)])
@@ -321,6 +327,7 @@ def test_a_picture_that_is_too_tall_leaves_its_words_in_view(page, name, width, 
         page.keyboard.press(key)
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("jobs", "names"),
@@ -336,6 +343,7 @@ def test_a_phone_shows_all_of_a_small_simulation(low_phone, jobs, names, width, 
         assert problems_on_a_low_phone(low_phone) == []
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "width", "height", "most"),
@@ -353,6 +361,7 @@ def test_a_small_phone_shows_all_or_nearly_all_of_a_full_picture(page, name, wid
     assert page.evaluate(UNDER_THE_BAR) <= most
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("path", ["/scenarios/zombie?position=9", "/missions/zombie?made=a-polls"])
 @pytest.mark.parametrize(("width", "height"), [(320, 568), (320, 640), (360, 640)])
@@ -364,6 +373,7 @@ def test_a_narrow_phone_clips_no_heading_and_breaks_no_word(page, path, width, h
     assert page.evaluate(PROBLEMS) + page.evaluate(BROKEN_WORDS) == []
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("jobs", [2, 1])
 def test_large_pending_jobs_are_square(page, jobs):
@@ -377,6 +387,7 @@ def test_large_pending_jobs_are_square(page, jobs):
             assert box["width"] >= 70
 
 
+@pytest.mark.weekly
 def test_a_control_that_gets_the_focus_comes_out_from_behind_the_words(page):
     page.set_viewport_size({"width": 844, "height": 390})
     visit(page, "/scenarios/zombie")
@@ -395,6 +406,7 @@ def test_a_saved_simulation_keeps_its_jobs_ids_on_a_small_phone(page):
     expect(page.locator(".scene.tight")).to_have_count(0)
 
 
+@pytest.mark.weekly
 def test_a_workers_button_keeps_the_focus_when_it_is_pressed(page):
     tinker(page, "/scenarios/zombie?position=3")
     page.get_by_role("button", name="Freeze B").focus()

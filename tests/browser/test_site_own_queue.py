@@ -112,6 +112,7 @@ def before_python(page, script):
     page.context.route("**/js/site/kit.js", prepend)
 
 
+@pytest.mark.weekly
 def test_the_bar_ticks_a_finished_lesson_before_and_after_python_has_loaded(tab, build):
     held = []
     tab.context.route("**/own_queue.zip", lambda route: held.append(route))  # noqa: PLW0108
@@ -248,6 +249,7 @@ def test_the_main_buttons_lead_through_part_two_and_the_kit_agrees(tab, build, t
     assert done_steps == (["1", "2", "3", "4", "5", "6", "day"] if has_jspi else ["2", "4", "day"])
 
 
+@pytest.mark.weekly
 def test_part_two_can_be_loaded_into_a_browser_that_lacks_part_one(tab, top):  # noqa: F811
     tab.goto(f"{top}/build/your_queue_grows.html")
     tab.locator("#part-one-first").wait_for()

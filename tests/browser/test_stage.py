@@ -679,6 +679,7 @@ def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site,
     assert flawed == right
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "path",

@@ -58,6 +58,8 @@ def drag_divider(page, pixels):
     screen.send("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
 
 
+@pytest.mark.weekly
+@pytest.mark.sampled(1)
 def test_a_dragged_divider_stays_through_run_and_the_next_task(tab):
     task, editor = height_of(tab, "#task"), height_of(tab, "#code")
     drag_divider(tab, -80)
@@ -78,6 +80,8 @@ def test_a_dragged_divider_stays_through_run_and_the_next_task(tab):
     assert height_of(tab, "#task") == pytest.approx(task - 80, abs=2)
 
 
+@pytest.mark.weekly
+@pytest.mark.sampled(1)
 def test_the_keyboard_resizes_and_neither_side_vanishes(tab):
     divider = tab.get_by_role("separator", name="Height of the task")
     for limit, further, back in ("End", "ArrowDown", "ArrowUp"), ("Home", "ArrowUp", "ArrowDown"):

@@ -250,6 +250,7 @@ LOOKS = {
 LIMITS = {"limits": Limits(max_queued=10**6, max_queued_per_tenant=10**6)}
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("scheduler", [None, WeightedBands()], ids=["strict", "bands"])
 @pytest.mark.parametrize("look", LOOKS)
 @pytest.mark.slow

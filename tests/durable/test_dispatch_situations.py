@@ -147,11 +147,12 @@ SAMPLES = ("overload, 8 workers, 50 tenants", "flaky worker", "two bad tenants")
 
 RUNS = [
     *(pytest.param("sqlite", name, marks=() if name in SAMPLES else pytest.mark.slow) for name in TABLE),
-    *(pytest.param("postgres", name, marks=pytest.mark.slow) for name in SAMPLES),
+    pytest.param("postgres", SAMPLES[-1], marks=pytest.mark.slow),
+    *(pytest.param("postgres", name, marks=pytest.mark.weekly) for name in SAMPLES[:-1]),
 ]
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("place", "name"), RUNS, indirect=["place"])
 def test_a_fleet_keeps_working_and_spares_the_service(place, name):
     situation, fewest_finished, most_refused = TABLE[name]

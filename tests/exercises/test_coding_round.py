@@ -54,6 +54,7 @@ def test_a_method_that_does_not_expire_leases_cannot_cancel_a_running_job():
     assert "cancelled" in not_passed(changed(HEAPS, (cancel, careless)), "cancelled")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "edits",
     [

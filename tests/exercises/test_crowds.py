@@ -137,6 +137,7 @@ class JobQueue(JobQueue):
 """
 
 
+@pytest.mark.weekly
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("forgotten", ["self._leases", "self._delayed", "self._ready", "None"])
 def test_each_heap_is_compacted_even_if_that_takes_more_than_64_outdated_entries(forgotten):
@@ -176,6 +177,7 @@ def test_a_slip_among_heaps_is_named_for_what_it_is(old, new, mistake):
     assert named_in_coding_round("many_jobs", (old, new)) == mistake
 
 
+@pytest.mark.weekly
 def test_dead_letters_are_called_alphabetical_only_if_they_are():
     in_order = "for job in self._jobs.values() if job.status is JobStatus.DEAD]"
     by_key = "for job in sorted(self._jobs.values(), key=lambda job: {}) if job.status is JobStatus.DEAD]"

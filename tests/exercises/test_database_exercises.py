@@ -155,6 +155,7 @@ LISTED = "WHERE number = ANY(%s)"
 UNORDERED = "locks_in_no_fixed_order"
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("lock", "where", "mistake"),
     [

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 DEAD_IDS = "[job.id for job in self._jobs.values() if job.status is Status.DEAD]"
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("reverse", [False, True])
 @pytest.mark.parametrize("field", ["failed_at", "id", "run_at", "attempts", "dead_reason"])
 def test_dead_letters_that_are_sorted_by_a_field_fail_in_task_2(field, reverse):

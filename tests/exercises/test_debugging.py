@@ -111,6 +111,7 @@ def test_a_job_with_an_endless_loop_stops_at_its_start():
     assert ")charge_order()\n" in debug("charge_and_receipt", answer, "quit")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("short", "mistake", "advice"),
     [
@@ -145,6 +146,7 @@ def test_what_is_left_after_debugging_costs_nothing(line: str):
     assert grade(with_line(OWN_ANSWER, line)).passed
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("short", "last_check"),
     [("coding_round", MEETING), ("break_the_queue", "one_sound_test"), ("charge_and_receipt", None)],

@@ -111,7 +111,7 @@ ALIKE = [
 ]
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("exercise", "task", "name"), one_in(5, ALIKE), ids=[f"{one.short}-task-{task}" for one, task, _ in ALIKE]
 )

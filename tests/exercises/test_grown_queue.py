@@ -43,7 +43,7 @@ def edited(edits):
     return source
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("task", [0, 1, *(pytest.param(task, marks=pytest.mark.slow) for task in range(2, 7))])
 def test_a_stage_passes_exactly_its_tasks(task):
     result = grade(after_task(task))
@@ -232,6 +232,7 @@ WRONG = {
 }
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("design", RIGHT)
 def test_an_unusual_right_design_passes(design):
     task, edits = RIGHT[design]
@@ -268,6 +269,7 @@ def test_the_check_and_the_picture_allow_the_same_crowds_of_retries(crowd, got):
     assert RetryWave("", waits).is_spread == (check.verdict is Verdict.PASS)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("method", ["submit", "poll", "renew", "fail", "retry_dead"])
 def test_each_method_that_writes_its_job_after_the_lock_fails(method):
     late_writer = f"""
@@ -290,6 +292,7 @@ class JobQueue(JobQueue):
     assert grade(after_task(6) + in_time, check).passed
 
 
+@pytest.mark.weekly
 @pytest.mark.skipif(sys.platform == "win32", reason="a timer's signal stands in for Pyodide's")
 def test_a_browser_leaves_races_undecided_and_agrees_with_the_kit_on_every_other_check():
     assert not missing_feature(EXERCISE)

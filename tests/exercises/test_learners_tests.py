@@ -128,6 +128,7 @@ TRICKS = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("trick", one_in(5, TRICKS), ids=[trick.name for trick in TRICKS])
 def test_a_bad_test_is_named_and_the_others_still_count(trick: Trick, monkeypatch) -> None:

@@ -168,6 +168,7 @@ def test_the_newcomer_s_own_answer_is_right() -> None:
     assert graded().passed
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("turn", one_in(14, TURNS))
 def test_a_wrong_turn_fails_and_is_called_by_its_name(turn: str) -> None:
     """Without a word that its own trace disproves."""

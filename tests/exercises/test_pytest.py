@@ -94,6 +94,7 @@ def test_an_unedited_starter_is_skipped_only_beside_an_edited_answer():
     assert run_pytest("answers", "-x").returncode == 1
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "outcome"),

@@ -159,6 +159,7 @@ PART_TWO_MISTAKES = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("mistake", PART_TWO_MISTAKES)
 def test_in_part_two_a_mistake_fails_in_its_own_task(mistake):
     task, old, new = PART_TWO_MISTAKES[mistake]

@@ -35,7 +35,7 @@ def named(short, *edits, file="solution.py"):
     return result.diagnosis and result.diagnosis.misconception
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("short", "edits", "mistake"),
     [

@@ -68,7 +68,7 @@ MISTAKES = [
 ]
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("name", "mistake_id"), MISTAKES)
 def test_each_known_mistake_with_a_short_script_is_replayed(name, mistake_id):
     exercise = EXERCISES[name]
@@ -100,7 +100,7 @@ CORRECT_ANSWERS = [
 ]
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("name", "path"), CORRECT_ANSWERS)
 def test_a_correct_answer_gets_no_mark(name, path, monkeypatch):
     monkeypatch.setattr(comparing, "_keep_what_explains_failure", lambda moments, _: moments)  # compare all
@@ -283,6 +283,7 @@ FINDINGS = {
 }
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("key", FINDINGS)
 def test_a_mistake_gets_its_first_wrong_call_its_sentence_and_its_hint(key):
     name, mistake_id = key.split()

@@ -183,6 +183,7 @@ WRONG_LINES = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", WRONG_LINES)
 def test_the_line_with_the_mistake_is_named(name):
     correct, old, new = WRONG_LINES[name]
@@ -281,6 +282,7 @@ MISSING_LINES = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", MISSING_LINES)
 def test_without_a_certain_line_only_the_function_is_named(name):
     correct, old, new, function = MISSING_LINES[name]

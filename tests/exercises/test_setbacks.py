@@ -179,6 +179,7 @@ def test_in_a_cell_the_lines_are_those_of_the_cell():
     )
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("kept", [STARTER.encode(), b"def (", b"# coding: rot13", None], ids=str)
 def test_without_a_kept_version_that_passes_the_report_is_the_usual_one(kept):
@@ -236,7 +237,7 @@ def test_a_new_method_without_self_gets_its_repair():
     assert "def _expire_due(self) -> int:   <-- corrected" in report
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_endless_loop_shows_where_it_was_stopped():
     loop = "while job.run_at < at + 1:\n            backoff += 0"
     report = check(after_task(3), changed(after_task(4), ("job.run_at = at + min(", f"{loop}\n        min(")))
@@ -296,7 +297,7 @@ def test_a_learner_who_goes_back_works_on_from_that_version():
     assert PASSED_BEFORE in report
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_race_after_the_last_task_shows_the_line_that_lost_its_lock():
     finished = after_task(8).replace("a job needs a type", "name a type")
     unlocked = changed(
@@ -369,6 +370,7 @@ def test_an_error_in_a_decorator_is_shown_at_the_decorator():
 SUCCEEDS = "job.status = JobStatus.SUCCEEDED"
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "deleted", "method"),

@@ -29,7 +29,7 @@ EXERCISES = catalogue()
 every = pytest.mark.parametrize("exercise", EXERCISES, ids=lambda exercise: exercise.short)
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(1)
 @every
 def test_a_mistake_in_each_exercise_does_what_is_written(exercise: Exercise) -> None:
     """It fails these checks in these ways, and in these words; what it does right keeps its points.

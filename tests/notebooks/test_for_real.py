@@ -254,6 +254,7 @@ def test_a_wrong_worker_is_told_its_mistake(number, edits, words):
     assert words in " ".join(decided(project_with(edited(WINS_SEVEN, *edits)), number).faults)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "edits", "words"),

@@ -106,6 +106,7 @@ def test_a_learner_gets_from_task_1_to_paid_once(lab):
     until(lambda: page.poll() and Progress.read(work).of(EXERCISE.id).has_paid_once)
 
 
+@pytest.mark.weekly
 def test_50_saves_succeed_while_the_page_polls(lab):
     work, open_page = lab
     page = open_page(1)

@@ -148,6 +148,7 @@ def test_open_requests_leave_threads_free_and_end_with_the_server(processes, dat
     assert "SIGKILL" not in processes.said(site.servers[PAGES])
 
 
+@pytest.mark.weekly
 def test_a_child_ends_its_streams_and_exits_when_its_master_dies(processes, database):
     site = Site(processes, database, "--graceful-timeout 600")
     stream = site.stream()
@@ -158,6 +159,7 @@ def test_a_child_ends_its_streams_and_exits_when_its_master_dies(processes, data
     assert site.stream().status == 200
 
 
+@pytest.mark.weekly
 def test_the_servers_survive_children_that_restart_during_an_outage(processes, database):
     site = Site(processes, database)
     assert site.send("/live/sign-in").status == 200

@@ -26,7 +26,7 @@ def test_the_storm_outlives_the_outage_and_a_budget_ends_it(seed):
     assert (verdict_of(storm).word, verdict_of(cured).word) == ("Stuck", "Recovers")
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("preset", "changes", "word", "words"),
     [
@@ -115,7 +115,7 @@ OUT_OF_EITHER = "jobs run out of attempts or miss their deadline"
 OVERLOAD = "too many simultaneous calls make the bank too slow to respond"
 
 
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("preset", "changes", "reason"),
     [
@@ -154,6 +154,7 @@ def test_the_verdict_names_the_cause_that_the_run_shows(preset, changes, reason)
     assert verdict_of(run_of(preset, **changes)).reason.partition(" clears a peak")[0] == reason
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("turns", [False, True])
 def test_a_backlog_that_has_died_is_no_recovery(turns):
     verdict = verdict_of(run_of("noisy", workers=200, turns=turns))
@@ -195,12 +196,14 @@ def test_a_backlog_that_shrinks_slowly_does_not_shrink_by_zero():
     assert "shrinks by less than 1 a second" in verdict_of(replace(run, samples=samples)).claim
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("work_millis", [100, 150, 200, 400, 750])
 def test_busy_workers_finish_what_littles_law_says(work_millis):
     run = run_of("steady", arrivals=80, workers=7, work_millis=work_millis)
     assert run.rate("done", 120, window=100) == pytest.approx(7000 / work_millis, rel=0.02)
 
 
+@pytest.mark.weekly
 def test_each_presets_question_has_an_answer_on_its_slider():
     assert [verdict_of(run_of("steady", workers=workers)).word for workers in (12, 13)] == ["Stuck", "Keeps up"]
     for workers, seconds in ((20, 52), (40, 51)):

@@ -258,6 +258,7 @@ WORK = {
 }
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("what", WORK)
 def test_the_work_that_a_link_can_ask_for_is_bounded(what: str) -> None:
     """The most that can be put into one takes a bounded number of calls, and stops at the limit of events."""

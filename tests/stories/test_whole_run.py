@@ -57,6 +57,7 @@ def placed_texts(row, width):
         yield from ((origin + float(text.get("x")), text) for text in pin.iterfind(f"{SVG}text"))
 
 
+@pytest.mark.sampled(23)
 @pytest.mark.parametrize("is_alone", [True, False])
 @pytest.mark.parametrize("name", [name for name in TOLD if not isinstance(TOLD[name].answer.number, Which)])
 def test_the_mark_is_the_answer(name, is_alone):

@@ -65,6 +65,7 @@ def with_finalize(act):
     return thing
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("keep", [lambda thing: thing, in_a_cycle, in_the_thread])
 @pytest.mark.parametrize("make", [generator, with_del, with_finalize])
 def test_a_dead_workers_finalizer_reaches_nothing(make, keep):

@@ -19,6 +19,7 @@ pytestmark = pytest.mark.slow
 BODIES = {body.__name__: body for body in jobs.JOBS}
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("name", "expected"),
     [

@@ -207,6 +207,7 @@ def test_every_file_has_the_adjusted_points_after_every_run():
     assert "adjustments.csv is missing" in grade().output
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.usefixtures("small_exercise")
 @pytest.mark.parametrize(

@@ -32,6 +32,7 @@ def graded(text, tasks, exercise=QUEUE):
     return grade(narrow_to_tasks(exercise, tasks), PurePosixPath("mine.py"), text.encode(), 0)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("tasks", [(1,), (2, 3), (4, 5, 6, 7)], ids=str)
 @pytest.mark.parametrize("slip", SLIPS)
@@ -58,6 +59,7 @@ UNFLAGGED = {
 }
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("text", "tasks"), UNFLAGGED.values(), ids=UNFLAGGED)
 def test_unfinished_work_and_ordinary_mistakes_are_not_flagged(text, tasks):

@@ -373,6 +373,7 @@ def test_part_two_counts_for_part_one_once_its_name_says_so(tmp_path, name):
     assert (len(found.submissions), found.flags) == (1, [])
 
 
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize(
     "only", [[], [OWN_QUEUE.id], [OWN_QUEUE.id, GROWN_QUEUE.id]], ids=["any", "your_own_queue", "both"]
 )
@@ -503,6 +504,7 @@ def answers(tmp_path_factory):
     }
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "only", [[], [OWN_QUEUE.id], [GROWN_QUEUE.id]], ids=["any", "your_own_queue", "your_queue_grows"]
 )

@@ -40,6 +40,7 @@ def graded(small_exercise):  # noqa: ARG001  a fixture can't use the mark
     assert read_gradebook() == ["24", "22", "24", ""]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("system", FILE_NAMES)
 def test_an_appeal_changes_one_student_and_outlasts_the_class_download(system):
     set_up_week(system)
@@ -62,6 +63,7 @@ def test_an_appeal_changes_one_student_and_outlasts_the_class_download(system):
     assert sorted(row["final"] for row in table_in(RESULTS / "grades.csv")) == ["", "24", "24", "24"]
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 @pytest.mark.parametrize("name", ["malkpiet_102_9555_ex60_tokens.py", "piet/ex60_tokens.py"])
 def test_an_appeal_can_come_as_a_download_or_a_folder(name):
@@ -71,6 +73,7 @@ def test_an_appeal_can_come_as_a_download_or_a_folder(name):
     assert len(read_feedback()) == 3
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 def test_naming_the_student_brings_back_an_earlier_file():
     for text, points in (RIGHT, "24"), (WRONG, "22"), (RIGHT, "24"):
@@ -100,6 +103,7 @@ def test_a_student_who_handed_in_nothing_can_hand_in_later():
     assert (grade().exit_code, read_gradebook()) == (0, ["24", "22", "24", "22"])
 
 
+@pytest.mark.weekly
 def test_an_appeal_settles_a_file_that_was_not_graded_and_keeps_its_lateness():
     set_up_week("Moodle", ANSWERS | {(102, "Piet", "Malk"): "def broken(:"})
     edit(
@@ -119,6 +123,7 @@ def grade_piets(download, text, name="Piet Malk_102_assignsubmission_file/ex60_t
     return grade(download).exit_code, read_gradebook()[1]
 
 
+@pytest.mark.weekly
 def test_a_file_that_comes_back_is_graded_or_flagged():
     set_up_week("Moodle")
     grade()
@@ -130,6 +135,7 @@ def test_a_file_that_comes_back_is_graded_or_flagged():
     assert grade_piets("third.zip", first) == (1, "")
 
 
+@pytest.mark.weekly
 def test_work_of_unknown_age_replaces_better_work_only_with_a_flag():
     set_up_week("Moodle")
     grade()
@@ -139,12 +145,14 @@ def test_work_of_unknown_age_replaces_better_work_only_with_a_flag():
     assert (regrade("Piet Malk", WRONG + "OLD = 1").exit_code, read_gradebook()[1]) == (0, "22")
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 def test_an_unchanged_upload_in_a_new_download_leaves_an_emailed_fix():
     assert grade_piets("mail.zip", RIGHT, "piet/ex60_tokens.py") == (0, "24")
     assert (grade(shutil.copy("week1.zip", "week1 (1).zip")).exit_code, read_gradebook()[1]) == (0, "24")
 
 
+@pytest.mark.weekly
 def test_each_exercise_has_its_own_order_of_work():
     def run(files, *words):
         Path("class.zip").write_bytes(packed(files))
@@ -159,6 +167,7 @@ def test_each_exercise_has_its_own_order_of_work():
     assert run(first | {"ada_1_30_newest_wins.py": "def other(:"}) == ("12", "0")
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 def test_an_appeal_under_the_wrong_name_is_flagged():
     regrade("Zoë Tesk", RIGHT)
@@ -168,6 +177,7 @@ def test_an_appeal_under_the_wrong_name_is_flagged():
     assert regrade("Zoë Tesk", ANSWERS[103, "Zoë", "Tesk"]).exit_code == 0
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 def test_a_new_export_takes_the_same_column_and_ends_the_old_ones_flags():
     complete = (RESULTS / "gradebook.csv").read_bytes()
@@ -193,6 +203,7 @@ def test_a_grade_that_was_changed_in_the_course_system_is_not_replaced():
     assert (grade().exit_code, read_gradebook()[1]) == (1, "22")
 
 
+@pytest.mark.weekly
 def test_a_resubmission_that_the_download_lacks_is_flagged_until_it_comes():
     set_up_week("Moodle")
     edit("export.csv", "Feedback comments", "Last modified (submission)")
@@ -230,6 +241,7 @@ def test_an_earlier_attempt_does_not_replace_a_later_one():
     assert grade_piets("new.zip", RIGHT, "Week 1_u102_attempt_2026-03-02-12-00-00_ex60_tokens.py") == (0, "24")
 
 
+@pytest.mark.weekly
 def test_another_file_beside_the_old_answer_does_not_undo_an_appeal():
     set_up_week("Moodle")
     grade()
@@ -238,6 +250,7 @@ def test_another_file_beside_the_old_answer_does_not_undo_an_appeal():
     assert grade_piets("again.zip", ANSWERS[102, "Piet", "Malk"], **notes) == (0, "24")
 
 
+@pytest.mark.weekly
 def test_naming_the_graded_file_settles_which_of_two_counts():
     files = {"piet/ex60_tokens.py": RIGHT, "piet/other/ex60_tokens.py": WRONG, "orla/ex60_tokens.py": WRONG}
     set_up_week()
@@ -255,6 +268,7 @@ def test_work_that_moves_to_another_student_flags_the_first():
     assert read_gradebook()[3] == "22"
 
 
+@pytest.mark.weekly
 def test_each_group_keeps_its_appeal():
     Path("groups.csv").write_text("Name,Group\nAda,Red\nBo,Red\nCy,Blue\nDi,Blue\n")
     Path("class.zip").write_bytes(packed({f"{team}/ex60_tokens.py": WRONG for team in ("Red", "Blue")}))
@@ -288,6 +302,7 @@ def test_an_appeal_about_one_exercise_keeps_the_others():
     assert (row["ex60_tokens"], row["newest_wins"], row["final"]) == ("12", "0", "")
 
 
+@pytest.mark.weekly
 @pytest.mark.usefixtures("graded")
 def test_a_copy_that_comes_in_an_appeal_is_compared_with_the_class():
     assert "Similar: ex60: malkpiet, teskzoë, vennorla" in regrade("Piet Malk", RIGHT).output
@@ -363,6 +378,7 @@ def test_ctrl_c_in_a_regrade_keeps_the_earlier_points(monkeypatch):
     assert (regrade("Piet Malk", RIGHT).exit_code, read_folder()) == (130, before)
 
 
+@pytest.mark.weekly
 def test_a_rerun_grades_again_only_if_the_seed_or_the_exercise_has_changed():
     exercise = shutil.copytree(EXERCISE.folder, Path("mine", EXERCISE.folder.name))
     set_up_week()

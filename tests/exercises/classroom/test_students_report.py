@@ -86,6 +86,7 @@ def test_a_trimmed_script_is_shown_as_it_was_handed_in():
     assert "now > job.lease_until" in line_in_report(made)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "cells",
     [
@@ -132,6 +133,7 @@ def test_only_a_failure_of_the_version_that_counts_is_replayed(cells, count, mon
     assert len(replayed) == count
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "tasks", "text"),
     [

@@ -289,6 +289,7 @@ def test_a_search_without_any_story_is_no_pass(folder):
         report_of(lambda: archive(folder), faults=["overlap"])
 
 
+@pytest.mark.weekly
 def test_a_slow_worker_and_a_second_fault():
     def body(trial):
         done = trial.watch(set(), "done")

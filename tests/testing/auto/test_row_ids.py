@@ -68,6 +68,7 @@ COMPUTED = [
 ]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("ignore", [[], ["invoices"]])
 @pytest.mark.parametrize("form", COMPUTED)
 def test_a_text_that_is_computed_from_an_id_passes_with_a_note(form, ignore):
@@ -81,6 +82,7 @@ def test_a_text_that_is_computed_from_an_id_passes_with_a_note(form, ignore):
     )
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("verb", "form"),
     [*product(["IGNORE", "REPLACE"], [int, "/invoices/{}.pdf".format]), *product(["IGNORE"], COMPUTED)],
