@@ -225,7 +225,9 @@ def test_after_a_reload_the_replay_shows_its_selected_call(tab):
     tab.reload(wait_until="domcontentloaded")
     expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9)
 
+    tab.locator("#script [aria-current]").focus()
     held[0].continue_()  # an editor that opens after the verdict reorders the cards
     tab.locator("#result ~ #task").wait_for()
     expect(tab.locator("#script [aria-current]")).to_be_in_viewport(ratio=0.9)
+    expect(tab.locator("#script [aria-current]")).to_be_focused()
     expect(tab.locator("#call-0")).not_to_be_in_viewport()
