@@ -1,7 +1,7 @@
 """Decides which of a notebook's answers counts, once single.py has graded each of them.
 
 The answer with the most points counts. If one with fewer points may have run later, the teacher is asked,
-because a notebook can't show which of them the learner meant. docs/reference/grading.md has the rules.
+because a notebook can't show which of them the learner meant.
 """
 
 from collections.abc import Mapping, Sequence

@@ -2,7 +2,7 @@
 
 Points in the wrong column would overwrite other grades, so a column is chosen only if the teacher named it
 (column_option.py) or if it's certain. column_evidence.py examines each column, and column_checks.py checks the
-chosen ones. docs/reference/grading.md has the rules.
+chosen ones.
 
 A `Roster` is the gradebook's file, and `roster.export` has its course system and its assignments' columns.
 `exports.WORKSHEET` is Moodle's grading worksheet. A `ColumnEvidence` has these facts about one column:
