@@ -54,6 +54,7 @@ def jobkit(*arguments):
     return CliRunner().invoke(main, list(map(str, arguments)), catch_exceptions=False).output
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", weekly_except(ONE_OF_EACH_SORT, WITHOUT_SCENES))
 def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, name):
@@ -71,6 +72,7 @@ def test_a_starter_a_known_mistake_and_a_right_answer_get_their_verdicts(work, n
     assert Progress.read(work).has_passed(page.exercise.id)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in WITHOUT_SCENES if find(name).task_by_task])
 def test_each_example_prints_its_comments(work, name):
@@ -212,6 +214,7 @@ def test_an_emptied_answer_gets_the_way_back_and_no_hint(work, name):
     assert re.findall(r"Hint|Calls made by|Line \d|Implement the task", result) == []
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(("step", "is_an_attempt"), [(3, False), ("pay", False), (4, True)])
 def test_only_an_edit_on_a_tasks_own_page_is_an_attempt_at_it(work, step, is_an_attempt):
@@ -402,7 +405,7 @@ def ticks_on_the_map(page):
     return ["passed" if "passed earlier" in item else "passes" for item in items]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.usefixtures("known_passes")
 def test_the_tabs_and_the_map_tell_a_pass_from_an_earlier_one(work):
     page = Page(work, "your_own_queue", task=4)
@@ -443,7 +446,7 @@ def test_a_line_is_highlighted_for_its_harm_but_not_for_a_crash_before_it(work):
     assert 'class="blamed"' not in page.html
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.usefixtures("known_passes")
 def test_a_slip_in_part_twos_first_task_gets_the_broken_rule_of_part_one(work):
     Page(work, "your_own_queue").run(right("your_own_queue"))
@@ -454,7 +457,7 @@ def test_a_slip_in_part_twos_first_task_gets_the_broken_rule_of_part_one(work):
     assert "Hint: the broken rule" not in page.run(source.replace("max(job.lease_until", "min(job.lease_until"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.usefixtures("known_passes")
 def test_after_a_repair_the_next_task_is_red_only_if_it_has_code(work):
     page = Page(work, "your_own_queue", task=4)

@@ -232,6 +232,7 @@ DANGERS = {
 }
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "task",

@@ -596,6 +596,7 @@ def contradictions(visitor):
     return found
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(2), *(pytest.param(n, marks=pytest.mark.long) for n in range(2, 60))])
 def test_whatever_is_pressed_each_caption_is_true_of_its_picture(visitor, seed, caplog):

@@ -39,6 +39,7 @@ def in_one_line(text):
     return " ".join(text.split())
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", MISTAKES)
 def test_every_interface_has_the_same_check_sentence_and_line(name, tmp_path, monkeypatch):
     task, right, wrong = MISTAKES[name]

@@ -138,6 +138,7 @@ def test_watching_changes_no_event_and_no_clock(notebook, options, seed):
     assert run(is_watched=True) == run(is_watched=False)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("options", OPTIONS)
 @pytest.mark.parametrize("seed", range(2))

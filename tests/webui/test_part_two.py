@@ -87,7 +87,7 @@ def test_part_ones_queue_meets_each_trouble(step):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("step", SCENES)
 def test_each_design_holds_in_both_acts_below_its_own_trouble(step):
     for file in [EXERCISE.folder / "solution.py", *sorted(EXERCISE.folder.glob("alternatives/*.py"))]:
@@ -229,7 +229,7 @@ def test_waits_within_a_tenth_of_a_second_are_not_called_spread_out(width, headl
     assert ending(source, "4").startswith(f"ok: {headline}")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_tiny_jitter_loses_its_scene_and_the_day():
     source = drawing("backoff + next(draws) % 6") + "draws = iter(range(9999))"
     assert ending(source, "4").startswith(
@@ -280,7 +280,7 @@ WITHOUT_ONE_CURE = {
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("cure", WITHOUT_ONE_CURE)
 def test_the_finale_names_each_missing_cure_and_no_other(cure):
     assert ending(WITHOUT_ONE_CURE[cure], "day").endswith(
