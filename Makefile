@@ -37,7 +37,7 @@ fast: | plan-fast $(READY) ## the core, the contract in memory and the rules of 
 	@$(PYTEST) -n 2 --dist loadfile --no-loadscope-reorder -p no:unraisableexception -m "not long and not slow and not store" \
 	  --ignore tests/contract/test_schedules.py tests/project/test_architecture.py tests/project/test_texts.py tests/project/test_manual.py tests/contract
 
-test: | plan-test $(READY) ## the quicker tests, in about 4 minutes (browser tests are skipped where there is no Chromium)
+test: | plan-test $(READY) ## the quicker tests, in about 6 minutes (browser tests are skipped where there is no Chromium)
 	@$(PYTEST) $(SIDE_BY_SIDE) -m "not long and not slow"
 
 slow: $(OTHER_QUEUES) ## the tests of a folder or a file, with the slow ones: TESTS=tests/http
@@ -69,7 +69,7 @@ mutants: $(READY) ## the small changes to source files that no test notices: FIL
 plan-fast:
 	@echo "The core, the contract in memory and the project's rules: about 30 seconds on two processors."
 plan-test:
-	@echo "The tests: about 4 minutes on two processors. They are collected first, then each is a dot."
+	@echo "The tests: about 6 minutes on two processors. They are collected first, then each is a dot."
 plan-check-commit:
 	@echo "Form, lint, types, notebooks, make test, then a part of the slow tests: about 30 minutes on two processors."
 plan-check:
