@@ -71,7 +71,7 @@ plan-fast:
 plan-test:
 	@echo "The tests: about 6 minutes on two processors. They are collected first, then each is a dot."
 plan-check-commit:
-	@echo "Form, lint, types, notebooks, make test, then a part of the slow tests: about 30 minutes on two processors."
+	@echo "Form, lint, types, notebooks, make test, then a part of the slow tests: about 48 minutes on two processors."
 plan-check:
 	@echo "Form, lint, types, notebooks, exercises, then all tests but the heavy runs: about 100 minutes on two processors."
 plan-check-long:
