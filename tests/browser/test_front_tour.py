@@ -129,7 +129,6 @@ def test_with_reduced_motion_the_page_waits_for_a_press(page, site):
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("size", [(390, 664), (950, 510), (844, 390)])
 def test_in_a_small_window_a_card_scrolls_to_each_button_that_the_caption_asks_for(page, site, size):
     page.set_viewport_size({"width": size[0], "height": size[1]})

@@ -125,7 +125,6 @@ def problems_of(
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_text_can_be_read_at_each_key_moment(page: Page, site: str, name: str) -> None:
     """The question, each caption and the answer: no text is covered, clipped or under the bar."""
@@ -156,7 +155,6 @@ def test_two_saved_runs_with_long_names_can_be_read(page: Page, site: str) -> No
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", MISSIONS)
 def test_a_mission_can_be_read_before_and_after_its_win(page: Page, site: str, name: str) -> None:
     known = {move.text: move for move in MISSIONS[name].moves}
@@ -301,7 +299,6 @@ def test_next_stays_under_the_pointer_when_the_question_is_left(page, site, name
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_a_storys_question_with_its_options_and_each_caption_need_no_scrolling(page, name):
     page.emulate_media(reduced_motion="reduce")
@@ -315,7 +312,6 @@ def test_a_storys_question_with_its_options_and_each_caption_need_no_scrolling(p
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("name", ["zombie", "retry_storm"])
 @pytest.mark.parametrize(("width", "height"), [(844, 390), (683, 325)])
 def test_a_picture_that_is_too_tall_leaves_its_words_in_view(page, name, width, height):
@@ -328,7 +324,6 @@ def test_a_picture_that_is_too_tall_leaves_its_words_in_view(page, name, width, 
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("jobs", "names"),
     [(1, "ABC"), (2, "ABCDEF"), (2, ["Обработчик_очереди_1", "pracownik_zażółć_gęś"])],
@@ -344,7 +339,6 @@ def test_a_phone_shows_all_of_a_small_simulation(low_phone, jobs, names, width, 
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "width", "height", "most"),
     [
@@ -362,7 +356,6 @@ def test_a_small_phone_shows_all_or_nearly_all_of_a_full_picture(page, name, wid
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("path", ["/scenarios/zombie?position=9", "/missions/zombie?made=a-polls"])
 @pytest.mark.parametrize(("width", "height"), [(320, 568), (320, 640), (360, 640)])
 @pytest.mark.parametrize("font", ["var(--sans)", "DejaVu Sans, Verdana"])
@@ -374,7 +367,6 @@ def test_a_narrow_phone_clips_no_heading_and_breaks_no_word(page, path, width, h
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("jobs", [2, 1])
 def test_large_pending_jobs_are_square(page, jobs):
     for width, height in [(1280, 720), (1366, 650), (1920, 1080)]:

@@ -100,7 +100,7 @@ class Learner:
         return self.page.locator("#jp-main-dock-panel .lm-TabBar-tab", has_text=file_name(name))
 
     def wait_until_saved(self):
-        expect(self.page.locator(".lm-TabBar-tab.jp-mod-dirty")).to_have_count(0)
+        expect(self.page.locator(".lm-TabBar-tab.jp-mod-dirty")).to_have_count(0, timeout=BEFORE_AUTOSAVE)
 
     def wait_until_closed(self, name):
         self.tab(name).wait_for(state="detached")
@@ -121,7 +121,7 @@ class Learner:
 def learner(browser, tmp_path, monkeypatch):
     monkeypatch.delenv("JOBKIT_WIDGETS", raising=False)
     with browser.new_context(viewport={"width": 1366, "height": 768}) as context:
-        context.set_default_timeout(60_000)  # less than Jupyter's own autosave interval
+        context.set_default_timeout(BEFORE_AUTOSAVE)
         choose_plain_jupyterlab(context)  # these tests look at its tabs
         yield Learner(context, tmp_path)
 

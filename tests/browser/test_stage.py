@@ -680,7 +680,6 @@ def test_behind_its_question_a_flawed_queue_looks_like_the_right_one(page, site,
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "path",
     ["/missions/zombie?made=a-polls", "/scenarios/zombie?position=9", "/scenarios/flawed_by_id?position=9"],

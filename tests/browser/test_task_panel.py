@@ -59,7 +59,6 @@ def drag_divider(page, pixels):
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 def test_a_dragged_divider_stays_through_run_and_the_next_task(tab):
     task, editor = height_of(tab, "#task"), height_of(tab, "#code")
     drag_divider(tab, -80)
@@ -81,7 +80,6 @@ def test_a_dragged_divider_stays_through_run_and_the_next_task(tab):
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 def test_the_keyboard_resizes_and_neither_side_vanishes(tab):
     divider = tab.get_by_role("separator", name="Height of the task")
     for limit, further, back in ("End", "ArrowDown", "ArrowUp"), ("Home", "ArrowUp", "ArrowDown"):

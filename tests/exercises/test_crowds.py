@@ -138,7 +138,6 @@ class JobQueue(JobQueue):
 
 
 @pytest.mark.weekly
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("forgotten", ["self._leases", "self._delayed", "self._ready", "None"])
 def test_each_heap_is_compacted_even_if_that_takes_more_than_64_outdated_entries(forgotten):
     answer = find("coding_round").text(HEAPS["coding_round"]) + COMPACTS_AT_A_LIMIT.format(

@@ -1,2 +1,2 @@
-// Marks the history's entry as htmx would at its first response. By then, that would cancel a pending Back.
+// htmx marks the history entry at its first response, which cancels a pending Back. So mark it while the page loads.
 history.replaceState({ htmx: true }, "");
