@@ -21,6 +21,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("exposed_jupyterlab")]
 
 SETTINGS = "@jupyterlab/docmanager-extension:plugin"
 
+BEFORE_AUTOSAVE = 60_000  # milliseconds: with a longer wait, Jupyter's own autosave would hide a missing save
+
 
 def ran(source, shown):
     """Return a cell that has run, with this text as its result."""

@@ -386,7 +386,7 @@ def test_an_unknown_key_stops_the_exercise_only_together_with_another_error(sett
     settings.write_text(text.replace("points = 4", "points = 5"), encoding="utf-8")
     with pytest.raises(BadExerciseError, match=r"\[1.happy_path\] has the unknown key `point`") as raised:
         load(settings.parent)
-    assert str(raised.value.__cause__) in str(raised.value)
+    assert str(raised.value).startswith(str(raised.value.__cause__).rstrip("."))
 
 
 @pytest.mark.parametrize(
